@@ -59,7 +59,7 @@ json::object describe_session(const iam::api::Backend& backend, const http::Requ
   out["second_factor"] = who.mfa_us.has_value();
   out["must_change_password"] = visitor.must_change_password;
   out["expires"] = iso_date(iam::api::session_end(tenant ? tenant->data().tenant : iam::Tenant::default_instance(),
-                                        visitor.claims.issued_us(), visitor.claims.expires_us()));
+                                                  visitor.claims.issued_us(), visitor.claims.expires_us()));
   out["may"] = std::move(may);
   return out;
 }

@@ -115,7 +115,9 @@ task<ApiResult<std::string>> QueryApi::run(http::Exchange& exchange, const Actio
   const RequestFacts facts(exchange.head(), caller.identity.get(), caller.access_key, backend_.clock.wall());
   s3::XmlWriter xml(fmt::format("{}Response", action.name), space_of(&action));
   Call call{exchange.context(), action.about, parameters, caller.identity, nullptr, caller.access_key, temporary, facts, xml};
-  if (action.service == Service::sts && action.signing == Signing::required) call.parent = parent_key_of(backend_.sessions, caller);
+  if (action.service == Service::sts && action.signing == Signing::required) {
+    call.parent = parent_key_of(backend_.sessions, caller);
+  }
   if (caller.identity) {
     if (temporary && action.service == Service::iam && !is_console_session(backend_.sessions, exchange.head(), caller)) {
       CO_CHECK(check_session(*caller.identity));

@@ -32,10 +32,10 @@ bool has_signature_v2(const Request& request) {
   return request.head.get("authorization").starts_with("AWS ") || request.has_parameter("Signature");
 }
 
-// The errors that come of reading the first segment of a key as a bucket.
+// The errors that come of reading the first segment of a key as a bucket. Those within a bucket that exists are routine, and
+// must not cost another lookup.
 bool may_come_of_wrong_bucket(const Request& request, const S3Error& error) {
-  if (error.code->status >= 500 || error.code == &kInvalidArgument) return false;
-  return request.bucket.record.id() == 0 || error.code == &kNoSuchKey || error.code == &kAccessDenied;
+  return request.bucket.record.id() == 0 && error.code->status < 500 && error.code != &kInvalidArgument;
 }
 
 S3Error with_addressing_advice(S3Error error, const HostBucket& named) {
@@ -90,7 +90,8 @@ task<S3Result<std::string>> find_implied_domain(const Service& service, Request&
   }
   // CreateBucket and HeadBucket name a bucket that need not exist. In path style, they would mean nothing.
   const bool needs_bucket = !has_path && !find_route(request);
-  co_return needs_bucket&& possible.size() == 1 ? possible.front().domain : std::string();
+  if (!needs_bucket || possible.size() != 1) co_return std::string();
+  co_return possible.front().domain;
 }
 
 task<S3Error> explain_addressing(const Service& service, const Request& request, S3Error error) {

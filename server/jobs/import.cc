@@ -65,10 +65,7 @@ void add_import(Storage& storage, Services& services, remotes::Remotes& remotes,
       [&storage](std::uint64_t bytes) { return storage.blocks().core().pace.take(bytes); }};
   auto& imports = services.make<importer::Imports>(needs, remotes, static_cast<std::uint32_t>(storage.self()));
   const auto key_expiry = std::bind_front(ask_key_expiry, std::ref(remotes), std::ref(tenancy.passwords()));
-  const Config& config = storage.config();
-  const bool has_minio_defaults = config.leading_slash == "drop" && config.object_acls == "ignore" &&
-                                  config.policy_rules == "minio" && config.any_region == "yes" && !config.cors_origins.empty();
-  storage.add_admin_part(services.make<ImportsApi>(imports, tenancy.accounts(), key_expiry, has_minio_defaults));
+  storage.add_admin_part(services.make<ImportsApi>(imports, tenancy.accounts(), key_expiry));
   remotes.places().add_source(remotes::Purpose::import, [&imports](Context ctx) { return import_places(imports, ctx); });
   services.add(Phase::front, services.make<IoThread>("import", kMovingNiceness).executor(), imports.runner());
 }

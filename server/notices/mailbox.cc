@@ -115,9 +115,14 @@ void Mailbox::note_change(const gateway::iam::TenantData& before, const gateway:
   for (const auto& [name, old, user] : gateway::iam::changed_entities(before.users, after.users)) {
     if (old == nullptr || user == nullptr || old->id() != user->id() || old->contact().address().empty()) continue;
     // An account that is in use is told even at an unconfirmed address, as an administrator's reset ends the confirmation.
-    if (!old->contact().confirmed() && !old->has_password() && sealed_key_secret(*old).empty()) continue;
-    if (old->contact().address() != user->contact().address()) add(address(Letter::ADDRESS_CHANGED, after.tenant.name(), *old));
-    if (has_other_password(*old, *user, directory_.secrets())) add(address(Letter::PASSWORD_CHANGED, after.tenant.name(), *old));
+    // That address may be a stranger's, so the message counts as an invitation.
+    const bool is_confirmed = old->contact().confirmed();
+    if (!is_confirmed && !old->has_password() && sealed_key_secret(*old).empty()) continue;
+    const auto tell = [&](Letter::Kind kind, const gateway::iam::User& reader) {
+      if (is_confirmed || admit_invitation(after.tenant.name())) add(address(kind, after.tenant.name(), reader));
+    };
+    if (old->contact().address() != user->contact().address()) tell(Letter::ADDRESS_CHANGED, *old);
+    if (has_other_password(*old, *user, directory_.secrets())) tell(Letter::PASSWORD_CHANGED, *old);
   }
 }
 

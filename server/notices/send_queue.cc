@@ -65,9 +65,16 @@ SendQueue::Lane SendQueue::lane_of(const Message& message) {
 
 void SendQueue::configure(AlarmSettings settings) {
   const std::lock_guard lock(mutex_);
+  const auto differ = [](const auto& a, const auto& b) { return a.SerializeAsString() != b.SerializeAsString(); };
+  const bool is_test = !differ(settings, settings_);
+  const bool retries_mail = is_test || differ(settings.mail(), settings_.mail());
+  const bool retries_webhook = is_test || differ(settings.webhook(), settings_.webhook());
   settings_ = std::move(settings);
-  mail_ = webhook_ = Retry();
-  for (auto& [id, entry] : entries_) entry.retry = Retry();
+  if (retries_mail) mail_ = Retry();
+  if (retries_webhook) webhook_ = Retry();
+  for (auto& [id, entry] : entries_) {
+    if (entry.message.to.empty() ? retries_webhook : retries_mail) entry.retry = Retry();
+  }
 }
 
 std::set<std::string> SendQueue::update(Source source, std::vector<Message> messages) {

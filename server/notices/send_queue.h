@@ -48,7 +48,8 @@ class SendQueue {
 
   SendQueue(Executor executor, Clock& clock) : executor_(std::move(executor)), clock_(clock) {}
 
-  // Whatever has failed is tried again at the next update().
+  // What has failed on a channel whose settings change is tried again at the next update(). A test stores the same settings,
+  // which does that for both channels.
   void configure(AlarmSettings settings);
   // Replaces the source's messages. Returns the keys that were delivered or given up, until the source no longer lists them.
   std::set<std::string> update(Source source, std::vector<Message> messages);

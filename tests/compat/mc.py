@@ -82,10 +82,11 @@ def copies_of_the_image(mc, server, work):
         (work / "from" / name).write_text(name)
     for link, target in (("seed/to-file", "../one"), ("seed/to-folder", "../seed2"), ("seed/broken", "gone"), ("linked", "seed")):
         (work / "from" / link).symlink_to(target)
-    same = ["-r . B", "-r ./ B", "-r .. B/up", "-r ../seed B", "-r ../seed/ B/new", "-r deep/. B/", "-r deep/.. B/folder",
+    same = ["-r ./ B", "-r .. B/up", "-r ../seed2 B", "-r ../seed/ B/new", "-r deep/. B/", "-r deep/../deep B/folder",
             "-r ./deep// B", "-r ../linked/ B", "-r ../one B/new", "-r deep .notes B/folder", "../one B", "../one B/new",
             "../one B/new/", "../one B/folder", "../one B/object", "to-file B", "../one .notes B/folder"]  # fmt: skip
-    refused = ["../one .notes B/new", "-r deep B/object", "deep B", "-r ../linked B", "../one B/a/../b", "../one B//a", "gone B"]
+    refused = ["../one .notes B/new", "-r deep B/object", "deep B", "-r ../linked B", "../one B/a/../b", "../one B//a", "gone B",
+               "-r . B", "-r deep ../seed B"]  # fmt: skip
     host = server.endpoint.replace("//", f"//{ROOT.access_key}:{ROOT.secret_key}@")
     environment = clean_environment(work) | mc_settings(work / "apart") | {"MC_HOST_g": host}
     s3, before = server.s3(), {"folder/a": 0, "object": 0}

@@ -146,6 +146,7 @@ LAYERS = {
                      "server/admin/health/checklist.h", "tools/backup", "tools/bench"],
     "tools/admin": CURL + ["maintenance/backup/repository/target.h", "maintenance/import/minio", "client/s3", "gateway/audit", "gateway/aws/xml.h", "gateway/billing",
                            "server/admin/described.h", "server/edges/edge_documents.h", "server/notices/alarm_documents.h",
+                           "server/config/local_server.h", "server/keys/kept_text.h", "server/keys/master_key.h",
                            *(f"server/admin/{name}_documents.h" for name in (
                                "accounts/account", "accounts/people", "accounts/usage",
                                "backup/backup", "backup/import", "backup/place", "backup/replication", "backup/restore",

@@ -230,7 +230,8 @@ int backup_add(Session& session, const BackupWish& wish) {
     const auto known = call(session, doc::kListBackups);
     if (known.exit != Exit::ok) return session.fail(known);
     if (std::ranges::count(known.value.items, wish.name, &doc::Backup::name) != 0) {
-      return session.fail(Exit::conflict, fmt::format("a backup '{}' exists and keeps its passphrase, so none was generated", wish.name));
+      return session.fail(Exit::conflict,
+                          fmt::format("a backup '{}' exists and keeps its passphrase, so none was generated", wish.name));
     }
   }
   const int shown = define_backup(session, wish, std::move(request));

@@ -49,7 +49,9 @@ Answer survey_key_move(Session& session, KeyMove& move) {
   move.reads_drives = setup.value.master_key_from_drives.value_or(false);
   move.reads_file = own_file == move.file || std::filesystem::equivalent(own_file, move.file, missing);
   if (move.reads_drives || move.reads_file) return {};
-  return {Exit::refused, "the node gets its master key from " + (own_file.empty() ? "a variable, Vault or an operator" : own_file), {}};
+  return {Exit::refused,
+          "the node gets its master key from " + (own_file.empty() ? "a variable, Vault or an operator" : own_file),
+          {}};
 }
 
 bool has_key_named(const std::string& text, const std::string& name) {
@@ -60,8 +62,8 @@ bool has_key_named(const std::string& text, const std::string& name) {
 Result<void> check_key_file(const KeyMove& move) {
   TRY(const std::string text, read_text_file(move.file.string(), 4 * KiB));
   if (has_key_named(text, move.key_name)) return {};
-  return Error(Errc::invalid, fmt::format("{} does not hold this cluster's master key {}, and is left as it is", move.file.string(),
-                                          move.key_name));
+  return Error(Errc::invalid, fmt::format("{} does not hold this cluster's master key {}, and is left as it is",
+                                          move.file.string(), move.key_name));
 }
 
 Result<void> check_place_of_key(const KeyMove& move) {
@@ -93,7 +95,8 @@ Result<void> copy_key_from_drives(const KeyMove& move) {
       failure = Error(Errc::denied, fmt::format("you may not read {}; run this with sudo", path));
     }
     struct stat copy{};
-    if (!text || !has_key_named(*text, move.key_name) || ::stat((path + "/" + serve::kMasterKeyFile).c_str(), &copy) != 0) continue;
+    if (!text || !has_key_named(*text, move.key_name) || ::stat((path + "/" + serve::kMasterKeyFile).c_str(), &copy) != 0)
+      continue;
     return create_secret_file(move.file, *text + "\n", FileOwner{copy.st_uid, copy.st_gid});
   }
   return failure;
@@ -138,7 +141,8 @@ Result<bool> delete_key_from_drive(const KeyMove& move, const std::string& path)
 
 int finish_key_move(Session& session, const KeyMove& move) {
   if (!move.reads_file) {
-    return session.fail(Exit::refused, "the node still gets its master key from the drives; run this without --finish, and restart it");
+    return session.fail(Exit::refused,
+                        "the node still gets its master key from the drives; run this without --finish, and restart it");
   }
   auto usable = check_place_of_key(move);
   if (usable) usable = check_key_file(move);
@@ -165,7 +169,8 @@ int cluster_move_master_key(Session& session, const std::string& file, const std
   if (finishes) return finish_key_move(session, move);
   if (move.reads_file) {
     const auto checked = check_key_file(move);
-    if (!checked) return session.fail(Exit::refused, checked.error().message + ". Do not restart the node before you have restored the file");
+    if (!checked)
+      return session.fail(Exit::refused, checked.error().message + ". Do not restart the node before you have restored the file");
     return session.fail(Exit::no_change, "nothing was changed: the node already gets its master key from " + move.file.string());
   }
   const auto next = begin_key_move(move, config);

@@ -30,8 +30,17 @@ bool sees_only_usable(const Service& service, const Request& request) {
   return request.identity && request.identity->tenant == request.tenant && service.layer.buckets.lists_only_usable(request);
 }
 
+task<bool> may_list(const Service& service, Request& request, std::string container) {
+  const objects::BucketRef bucket(request.tenant, std::move(container));
+  const objects::Intent intent("s3:ListBucket");
+  objects::KnownBucket account = request.bucket;
+  const auto allowed = co_await service.layer.buckets.rehearse(request, bucket, intent);
+  request.bucket = std::move(account);
+  co_return allowed.has_value();
+}
+
 // The settings, which give `modified` and `policy`, may cost a read for each container.
-task<Outcome<std::vector<ListedContainer>>> read_containers(const Service& service, const Request& request, bool with_settings) {
+task<Outcome<std::vector<ListedContainer>>> read_containers(const Service& service, Request& request, bool with_settings) {
   const objects::Buckets& buckets = service.layer.buckets;
   std::vector<ListedContainer> out;
   objects::BucketQuery query;
@@ -47,6 +56,7 @@ task<Outcome<std::vector<ListedContainer>>> read_containers(const Service& servi
       }
       out.push_back({std::string(objects::name_in_tenant(page[i].name())), sizes[i], container_modified(page[i], settings.get()),
                      storage_policy_of(service, page[i], settings.get())});
+      if (sees_only_usable(service, request) && !co_await may_list(service, request, out.back().name)) out.back().size = {};
     }
     if (page.size() < query.limit) break;
     query.after = page.back().name();

@@ -23,7 +23,6 @@ struct ImportCall : AdminCall {
   importer::Imports& imports;
   gateway::iam::Accounts& accounts;
   const ImportsApi::KeyExpiry& key_expiry;
-  const bool& has_minio_defaults;
 };
 
 // The source's names and messages need not be UTF-8.
@@ -52,7 +51,7 @@ doc::ImportState state_of_import(const importer::Import& import) {
   return import.has_work() ? State::following : State::copied;
 }
 
-doc::Import shown_import(const importer::Import& import, bool has_minio_defaults) {
+doc::Import shown_import(const importer::Import& import) {
   const importer::Order& order = import.order;
   const importer::Progress& progress = import.progress;
   doc::Import out;
@@ -73,14 +72,8 @@ doc::Import shown_import(const importer::Import& import, bool has_minio_defaults
   if (progress.from_minio()) {
     out.warning =
         "MinIO does not list a key such as p/q while it has the key p. If your applications write such keys, they were neither "
-        "copied nor verified: copy them by name before you retire the source.";
-  }
-  if (out.warning && !has_minio_defaults) {
-    *out.warning +=
-        " Applications may also rely on five defaults of "
-        "MinIO, which `gabion server` has and `gabion serve` has not: a key's leading slash is dropped (s3.leading_slash), "
-        "x-amz-acl publishes nothing (s3.object_acls), every origin passes CORS (s3.cors_origins), any region is accepted "
-        "(s3.any_region), and the actions of policies also cover versions and the tags of uploads (s3.policy_rules).";
+        "copied nor verified: copy them by name before you retire the source. Applications may also need MinIO's defaults, which "
+        "`gabion server` has: s3.leading_slash, s3.object_acls, s3.cors_origins, s3.any_region and s3.policy_rules.";
   }
   out.note_count = progress.notes().count();
   out.notes = shown_findings(progress.notes());
@@ -112,13 +105,13 @@ task<Result<doc::ImportList>> list_imports(ImportCall& call) {
   CO_TRY(const auto imports, co_await call.imports.list(call.ctx));
   doc::ImportList out;
   out.items.reserve(imports.size());
-  for (const importer::Import& import : imports) out.items.push_back(shown_import(import, call.has_minio_defaults));
+  for (const importer::Import& import : imports) out.items.push_back(shown_import(import));
   co_return out;
 }
 
 task<Result<doc::Import>> get_import(ImportCall& call) {
   CO_TRY(const auto import, co_await call.imports.find(call.ctx, call.name));
-  co_return shown_import(import, call.has_minio_defaults);
+  co_return shown_import(import);
 }
 
 task<Result<doc::Import>> start_import(ImportCall& call, doc::ImportRequest given) {
@@ -131,7 +124,7 @@ task<Result<doc::Import>> start_import(ImportCall& call, doc::ImportRequest give
   if (given.buckets) order.mutable_buckets()->Assign(given.buckets->begin(), given.buckets->end());
   order.set_follow_seconds(static_cast<std::uint32_t>(seconds));
   CO_TRY(const auto import, co_await call.imports.begin(call.ctx, std::move(order)));
-  co_return shown_import(import, call.has_minio_defaults);
+  co_return shown_import(import);
 }
 
 task<Result<doc::Import>> order_import_step(ImportCall& call, importer::Step step, doc::ImportVerifyRequest given) {
@@ -141,7 +134,7 @@ task<Result<doc::Import>> order_import_step(ImportCall& call, importer::Step ste
   order.set_reads_content(given.read == true);
   order.set_skips_attributes(given.skip_attributes == true);
   CO_TRY(const auto import, co_await call.imports.order_step(call.ctx, std::move(order)));
-  co_return shown_import(import, call.has_minio_defaults);
+  co_return shown_import(import);
 }
 
 task<Result<doc::Import>> verify_import(ImportCall& call, doc::ImportVerifyRequest given) {
@@ -153,7 +146,7 @@ task<Result<doc::Import>> finish_import(ImportCall& call, doc::ImportFinishReque
 
 task<Result<doc::Import>> cancel_import(ImportCall& call) {
   CO_TRY(const auto import, co_await call.imports.cancel(call.ctx, call.name));
-  doc::Import out = shown_import(import, call.has_minio_defaults);
+  doc::Import out = shown_import(import);
   out.state = doc::ImportState::cancelled;
   out.busy = false;
   co_return out;
@@ -199,14 +192,12 @@ constexpr std::array kImportRoutes = {
 
 }  // namespace
 
-AdminRoutes ImportsApi::routes() {
-  return routes_with(kImportRoutes, {.is_strict = true}, imports_, accounts_, key_expiry_, has_minio_defaults_);
-}
+AdminRoutes ImportsApi::routes() { return routes_with(kImportRoutes, {.is_strict = true}, imports_, accounts_, key_expiry_); }
 
 task<Result<void>> ImportsApi::report(Context ctx, ClusterView& view) {
   CO_TRY(const auto imports, co_await imports_.list(ctx));
   for (const importer::Import& import : imports) {
-    const doc::Import shown = shown_import(import, has_minio_defaults_);
+    const doc::Import shown = shown_import(import);
     view.service_jobs.push_back(import_job_view(shown));
     if (!shown.error) continue;
     view.reported.push_back(

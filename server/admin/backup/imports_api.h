@@ -22,8 +22,8 @@ class ImportsApi final : public AdminPart {
   // When a service account of a MinIO expires; 0: never.
   using KeyExpiry = std::function<task<Result<WallMicros>>(Context ctx, std::string remote, std::string key)>;
 
-  ImportsApi(importer::Imports& imports, gateway::iam::Accounts& accounts, KeyExpiry key_expiry, bool has_minio_defaults)
-      : imports_(imports), accounts_(accounts), key_expiry_(std::move(key_expiry)), has_minio_defaults_(has_minio_defaults) {}
+  ImportsApi(importer::Imports& imports, gateway::iam::Accounts& accounts, KeyExpiry key_expiry)
+      : imports_(imports), accounts_(accounts), key_expiry_(std::move(key_expiry)) {}
 
   AdminRoutes routes() override;
   task<Result<void>> report(Context ctx, ClusterView& view) override;
@@ -32,7 +32,6 @@ class ImportsApi final : public AdminPart {
   importer::Imports& imports_;
   gateway::iam::Accounts& accounts_;
   const KeyExpiry key_expiry_;
-  const bool has_minio_defaults_;  // as under `gabion server`
 };
 
 }  // namespace gabion::serve

@@ -28,7 +28,7 @@ struct NodeSetup {
   std::optional<std::string> node;
   std::optional<bool> master_key_from_drives;
   std::optional<std::string> master_key_file;  // from which the node gets the key
-  std::optional<std::uint64_t> level_max;            // the newest feature level of its program
+  std::optional<std::uint64_t> level_max;      // the newest feature level of its program
 };
 BOOST_DESCRIBE_STRUCT(NodeSetup, (),
                       (master_key_on_drives, master_key_machine, master_key_device, tls, trusts_proxies, open_file_limit,

@@ -55,6 +55,8 @@ def body(directory):
             headers = account.must("HEAD").headers
             check_equal((account.names(), headers["x-account-bytes-used"]), (["photos"], "4"), f"the account of {name}")
             check("x-account-meta-note" not in headers, "the account's metadata is shown")
+        locator = Account.of(server, key_with(server, "locator", allow(PHOTOS) | {"Action": "s3:GetBucketLocation"}))
+        check_equal((locator.names(), locator.must("HEAD").headers["x-account-bytes-used"]), (["photos"], "0"), "without s3:ListBucket")
         refused = ([allow(PHOTOS), deny_list("*")], [allow(PHOTOS), deny_list("arn:aws:s3:::*")], [allow("arn:aws:s3:::absent")])
         for number, statements in enumerate(refused):
             key = key_with(server, f"refused{number}", *statements)

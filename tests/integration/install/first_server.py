@@ -160,11 +160,11 @@ def body(directory):
     check_equal(inside.returncode, 0, "the exit code of the part in the namespaces")
 
 
-if len(sys.argv) > 1:
+if __name__ == "__main__" and len(sys.argv) == 1:
+    run_test(body)
+else:
     try:
         on_machine(Path(sys.argv[1]))
     except Exception:
         say(output_of("sh", "-c", "tail -n 30 /run/gabion.log || true"))
         raise
-else:
-    run_test(body)

@@ -63,6 +63,8 @@ def body(directory):
         mc("cp", "-r", f"{directory}/seed/.", f"{ALIAS}/third")
         mc("cp", directory / "seed/.notes", f"{ALIAS}/third/seed/deep")
         mc("cp", directory / "seed/.notes", f"{ALIAS}/third/a/../b", says="'..'")
+        (directory / "seed.key").write_text("private")
+        mc("cp", "-r", directory / "seed", f"{ALIAS}/third", says="seed.key")
         check_equal(sorted(s3.list("third")), ["seed/.notes", "seed/deep/.notes", "seed/deep/é [1]+%.PNG"], "a dot and a folder")
         mc("ls", f"{ALIAS}/absent", says="NoSuchBucket")
         mc("rb", f"{ALIAS}/app", says="MinIO's client")

@@ -220,12 +220,6 @@ def body(directory):
         say("odd settings")
         check_odd_settings(minio, server)
 
-        say("MinIO's defaults")
-        server.arguments += ["--any-region", "yes", "--leading-slash", "drop", "--object-acls", "ignore"]
-        server.arguments += ["--policy-rules", "minio", "--cors-origin", "*"]
-        shown = Target(server.restart(), "odds").run("status", "odd").stdout
-        check("p/q" in shown and "s3.leading_slash" not in shown, f"the warning of a server that has them: {shown}")
-
 
 if __name__ == "__main__":
     run_test(body)

@@ -112,7 +112,7 @@ def other_hosts(server, _):
     text = f"GET\n\n\n{NEVER}\n/shop/report.pdf".encode()
     signature = base64.b64encode(hmac.new(ROOT.secret_key.encode(), text, hashlib.sha1).digest()).decode()
     query = urllib.parse.urlencode({"AWSAccessKeyId": ROOT.access_key, "Expires": NEVER, "Signature": signature})
-    answers = [shop.request("PUT", "/report.pdf", body=b"%PDF"), shop.request("GET", "/report.pdf"), shop.get("photos", "dog.jpg"),
+    answers = [shop.request("PUT", "/report.pdf", body=b"%PDF"), shop.request("GET", "/report.pdf"),
                shop.request("PUT", "/a%20b/c", body=b"x"), shop.request("GET", "/", [("list-type", "2")]),
                shop.request("POST", "/film.mp4", [("uploads", "")]), at(server, "new.example.com").request("PUT", "/"),
                visit(server, "GET", f"http://shop.example.com/report.pdf?{query}")]  # fmt: skip

@@ -19,8 +19,9 @@ struct QueueRig {
   QueueRig() { configure(); }
   ~QueueRig() { world.run(queue.stop()); }
 
-  void configure() {
+  void configure(const std::string& heartbeat = "") {
     AlarmSettings settings;
+    settings.set_heartbeat_url(heartbeat);
     settings.mutable_mail()->set_url("smtp://mail.test");
     queue.configure(settings);
   }
@@ -111,6 +112,16 @@ TEST_CASE("a refused alarm is not repeated, and shows until another arrives or t
   rig.run(std::chrono::seconds(3));
   CHECK(rig.delivered == SentIds{"second", "third"});
   CHECK(rig.waiting.empty());
+}
+
+TEST_CASE("a refusal of mail outlasts a change of other settings") {
+  QueueRig rig;
+  rig.errors = {{"alarm", Errc::denied}};
+  rig.add("alarm");
+  rig.run(std::chrono::seconds(3));
+  rig.configure("https://monitor.test/ping");
+  rig.run(std::chrono::seconds(3));
+  CHECK(rig.codes() == "MAIL_FAILING");
 }
 
 TEST_CASE("a deferred alarm delays no other, and keeps its place if it can") {
