@@ -211,7 +211,7 @@ int main(int argc, char** argv) {
   serve_command->footer(
       "Examples:\n"
       "  gabion serve /srv/gabion                  one drive\n"
-      "  gabion serve /mnt/disk{1...6}             six existing directories, 4+2 erasure coding\n"
+      "  gabion serve /mnt/drive{1...6}            six existing directories, 4+2 erasure coding\n"
       "Root credentials: GABION_ROOT_ACCESS_KEY and GABION_ROOT_SECRET_KEY, or their _FILE forms. Otherwise they are\n"
       "generated, and stored as ACCESS_KEY:SECRET_KEY in line 1 of the file `credentials` on the first drive.\n"
       "Every flag has a GABION_ variable and a key in the --config file: see `gabion config show`.");

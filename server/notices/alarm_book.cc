@@ -269,7 +269,9 @@ AlarmMessage AlarmBook::update(Alarms& reported, const Observation& seen, Durati
     }
     if (extents[key].count == 0) {
       news[key] = AlarmMessage::ENDED;
-      add_item(out, AlarmMessage::ENDED, alarm.code(), alarm.is_error(), "it was: " + alarm.message());
+      // A refusal also ends when its letter is given up.
+      const char* const caveat = alarm.code() == "MAIL_REFUSED" ? ". Unless you have sent it again, it has not arrived" : "";
+      add_item(out, AlarmMessage::ENDED, alarm.code(), alarm.is_error(), "it was: " + alarm.message() + caveat);
     }
     note_better(alarm, extents[key], wall);
   }

@@ -18,7 +18,7 @@ async function classes() {
   await page.getByText("the loss of 2 drives, and takes 3").waitFor();
   await inspect(page, "cluster-class-dialog");
   await button(page, "Show plan").click();
-  assert.match(await shell(`${await commandIn(page)} --dry-run`), /STANDARD_IA is 1\+2/);
+  assert.match(await shell(`${await commandIn(page)} --dry-run`), /STANDARD_IA to 1\+2/);
   await applyPlan(page);
   await page.getByRole("row", { name: "STANDARD_IA 1+2" }).waitFor();
   await inspect(page, "cluster-classes");

@@ -129,7 +129,8 @@ int bucket_abort_uploads(Session& session, const BucketWish& given, const AbortW
     session.note(fmt::format("left out, as they were active in the last {}: {}; --idle 0 includes them\n",
                              span_text(choice.idle_seconds), uploads_text(session, active)));
   }
-  if (idle.empty() || choice.dry_run) return shown;
+  if (all.empty() || choice.dry_run) return shown;
+  if (idle.empty()) return session.fail(Exit::no_change, "nothing was aborted");
   if (!choice.yes && !session.terminal.confirm(fmt::format("Abort {}? They cannot be resumed.", uploads_text(session, idle)))) {
     return session.fail(Exit::no_change, "nothing was aborted; pass --yes to confirm without a terminal");
   }

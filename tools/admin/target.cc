@@ -133,6 +133,8 @@ Result<Target> find_target(const TargetWish& wish, const Machine& machine) {
       TRY_OK(use_local_credentials(target, wish, machine));
     } else if (wish.aws_key_is_foreign && !has_root_variables() && !use_local_credentials(target, wish, machine)) {
       target.source += fmt::format(", which hold the repository's key; for this cluster, {}", kCredentialsAdvice);
+    } else if (!wish.aws_key_is_foreign && !has_root_variables()) {
+      target.source += "; on the server itself, unset AWS_ACCESS_KEY_ID to use its root credentials";
     }
   }
   trust_own_certificate(target, wish, machine, !wish.endpoint.empty() || context.has_value());

@@ -81,7 +81,7 @@ def buckets(api, tenant):
     check_equal(api("ListMoreBuckets", "acme", "ff")["items"], [], "the page after the last")
     s3.request("POST", "/brief/film", [("uploads", "")])
     (upload,) = api("ListUploads", "acme", "brief")["items"]
-    check_equal(api("ListMoreUploads", "acme", "brief", "0-ff")["items"], [], "the uploads after the last")
+    check_equal(api("ListMoreUploads", "acme", "brief", upload["uploadId"] + "-" + b"film".hex())["items"], [], "the uploads after the last")
     api("AbortUpload", "acme", "brief", key="film", uploadId=upload["uploadId"])
     api("CreateBucket", "acme", name="empty")
     api("DeleteBucket", "acme", "empty")

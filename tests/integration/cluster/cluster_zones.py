@@ -174,7 +174,7 @@ def whole_zones(site):
     plan = admin_json(site.asked, "node", "drain", ZONES[2], "--dry-run")
     check(plan["lowersProtection"] and plan["placesMoved"] <= 1.1 * plan["placesMinimum"], f"the plan of the drain: {plan}")
     admin(site.asked, "node", "drain", ZONES[2], "--yes", "--wait=120")
-    moves = [job for job in admin_json(site.asked, "job", "ls")["items"] if job["type"] == "rebalance" and "drained" in job["reason"]]
+    moves = [job for job in admin_json(site.asked, "job", "ls")["items"] if job["type"] == "rebalance" and "drain " in job["reason"]]
     check_equal(len(moves), 2, "the jobs that moved data off drained nodes: that of undo_drain, and one for the zone")
     admin(site.asked, "node", "remove", ZONES[2], "--yes")
     for node in site.nodes_in(ZONES[2]):

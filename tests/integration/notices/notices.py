@@ -147,7 +147,8 @@ def refused_invitation(site):
     told = site.mail.next()
     check(told.to == OPERATORS and "MAIL_REFUSED" in told.text and "user invite" in told.text, f"the alarm: {told}")
     check_equal(told.link, f"{WEB}/console/", "the alarm's link")
-    check("Resolved" in site.mail.next().subject, "the end of the alarm")
+    ended = site.mail.next()
+    check("Resolved" in ended.subject and "has not arrived" in " ".join(ended.text.split()), f"the end of the alarm: {ended}")
 
 
 def enable_second_factor(office, user):

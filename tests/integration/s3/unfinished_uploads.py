@@ -69,7 +69,8 @@ def body(directory):
         listed = admin_json(server, *advice, "--dry-run")["items"]
         check_equal([each["key"] for each in listed], [ODD_KEY, "night1.sql", "film.mp4"], "what would be aborted")
         admin(server, *advice, code=NO_CHANGE)
-        check("--idle 0" in admin(server, "bucket", "abort-uploads", *ACME, "--yes").stderr, "recent uploads are not mentioned")
+        recent = admin(server, "bucket", "abort-uploads", *ACME, "--yes", code=NO_CHANGE)
+        check("--idle 0" in recent.stderr, "recent uploads are not mentioned")
         check_equal(count(s3, "dumps"), 2, "the uploads that nobody has agreed to abort")
         admin(server, *advice, "--yes")
         check_equal((findings(server), count(s3, "dumps"), count(s3, "team")), ([], 0, 0), "after the advice")

@@ -84,7 +84,7 @@ TEST_CASE("a storage class is defined as planned, shown with what it holds, and 
   define.profile = "9+3";
   const auto plan = rig.plan(define);
   REQUIRE(plan.has_value());
-  CHECK(plan->summary == "storage class STANDARD_IA is 9+3");
+  CHECK(plan->summary == "set storage class STANDARD_IA to 9+3");
   REQUIRE(plan->warnings.size() == 1);  // every drive is needed
   REQUIRE(rig.apply(define, plan->id).has_value());
   CHECK(rig.plan(define)->changes_nothing);

@@ -96,7 +96,7 @@ TEST_CASE("a node that joins gets the next number and its share of the places, m
   const Job& job = change->state.jobs(change->state.jobs_size() - 1);
   CHECK(job.id() == change->plan.job);
   CHECK(job.kind() == JOB_REBALANCE);
-  CHECK(job.reason() == "node n4 added with 4 drives");
+  CHECK(job.reason() == "add node n4 with 4 drives");
   CHECK(job.epoch() == change->state.ring_epoch());
   CHECK(job.workers_size() == 4);
   CHECK(job.started_us() == 7);
