@@ -1,4 +1,4 @@
-"""tools/figures, with stand-ins for the benchmarks and the archive: what it writes into the page, and what a failure costs."""
+"""tools/figures, with stand-ins for the benchmarks and the archive: what it writes into the pages, and what a failure costs."""
 
 import re
 import subprocess
@@ -8,7 +8,7 @@ from pathlib import Path
 from outcome import check, check_equal, run_test
 
 SOURCE = Path(__file__).resolve().parents[2]
-PAGE = "docs/reference/performance.md"
+PAGE, DEVELOPERS_PAGE = "docs/reference/performance.md", "docs/develop/benchmarks.md"
 
 
 def put(path, text):
@@ -17,12 +17,16 @@ def put(path, text):
     path.chmod(0o755)
 
 
+def both_pages(root):
+    return (root / PAGE).read_text() + (root / DEVELOPERS_PAGE).read_text()
+
+
 def prose(page):
     return re.sub(r"<!-- figures: .*?<!-- end of", "", page, flags=re.S)
 
 
 def body(root):
-    for name in ("tools/figures", PAGE):
+    for name in ("tools/figures", PAGE, DEVELOPERS_PAGE):
         put(root / name, (SOURCE / name).read_text())
     put(root / "gabion", "#!/bin/sh\necho 9.9.9\n")
     with tarfile.open(root / "archive.tar.gz", "w:gz") as archive:
@@ -37,17 +41,18 @@ def body(root):
         done = subprocess.run([root / "tools/figures", "--archive", root / "archive.tar.gz", "--models", root, *words],
                               capture_output=True, text=True, check=False)
         check_equal(done.returncode, code, done.stderr)
-        return (root / PAGE).read_text()
+        return both_pages(root)
 
     page = run("v1")
-    check_equal((page.count("| v1 |"), page.count("Gabion 9.9.9"), "chatter" in page), (len(scripts), len(scripts), False), "a run")
-    check_equal(prose(page), prose((SOURCE / PAGE).read_text()), "the text outside the markers")
+    check_equal((page.count("| v1 |"), page.count("Gabion 9.9.9"), "chatter" in page),
+                (len(scripts), len(scripts), False), "a run")
+    check_equal(prose(page), prose(both_pages(SOURCE)), "the text outside the markers")
     check_equal([run("v2", "--try"), run(None, code=1), run("v2", "typo", code=2)], [page] * 3, "runs that must write nothing")
     page = run("v2", code=1, endings={scripts[-1]: 1})
     check_equal((page.count("| v1 |"), page.count("| v2 |")), (1, len(scripts) - 1), "after a failure")
     page = run("v3", "threads")
     check_equal((page.count("| v3 |"), page.count("| v2 |")), (1, len(scripts) - 1), "after one section was repeated")
-    (root / PAGE).write_text(page.replace("* Memory: ", "* Memory: 1"))
+    (root / PAGE).write_text((root / PAGE).read_text().replace("* Memory: ", "* Memory: 1"))
     check_equal(re.findall(r"\| v\d \|", run("v4", "threads")), ["| v4 |"], "the figures after a change of the machine")
 
 
