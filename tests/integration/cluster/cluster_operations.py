@@ -14,7 +14,8 @@ from outcome import check, check_equal, run_test, say, wait_until
 BUCKET = "data"
 SIZES = (300, 20 * KIB, 200 * KIB, 1 * MIB)
 DOCS = Path(__file__).resolve().parents[3] / "docs"
-RUNBOOKS = ("operate/cluster.md", "operate/drives.md", "operate/recover-from-failures.md", "operate/storage-classes.md")
+RUNBOOKS = ("operate/cluster.md", "operate/drives.md", "operate/drive-problems.md", "operate/repair.md",
+            "operate/recover-from-failures.md", "operate/storage-classes.md")
 
 
 def drive(cluster, name):
@@ -109,7 +110,7 @@ def metadata(cluster):
     other = next(m["node"] for m in status["members"] if m["role"] == "voter" and m["node"] != status["leader"])
     cluster.admin("raft", "transfer", "--to", other)
     for looking in (("cluster", "status"), ("node", "ls"), ("ring", "show"), ("repair", "status"), ("range", "ls"),
-                    ("capacity",), ("scrub", "status"), ("orphans", "status"), ("lifecycle", "status"),
+                    ("status",), ("capacity",), ("scrub", "status"), ("orphans", "status"), ("lifecycle", "status"),
                     ("orphans", "start", "--wait=60"), ("scrub", "start", "--wait=60"), ("upgrade", "finish", "--yes"),
                     ("scrub", "start", "--deep", "--wait=60"), ("repair", "lost")):
         cluster.admin(*looking)
@@ -130,7 +131,7 @@ def step_of(words):
 
 def check_runbook(cluster):
     pages = "".join((DOCS / name).read_text() for name in RUNBOOKS)
-    steps = [step_of((a or b).split()) for a, b in re.findall(r"`gabion admin ([^`]+)`|^\$ gabion admin ([^#\n]+)", pages, re.M)]
+    steps = [step_of((a or b).split()) for a, b in re.findall(r"`gabion admin ([^`]+)`|^ *\$ gabion admin ([^#\n]+)", pages, re.M)]
     given = [step_of([word for word in words if word != "--json"]) for words in cluster.asked]
     missing = {f"{name} {' '.join(flags)}" for name, flags in steps if not any(n == name and flags <= f for n, f in given)}
     check(len(steps) > 20 and not missing, f"{len(steps)} commands are documented, and these were not given: {missing}")
