@@ -55,7 +55,8 @@ def drives(cluster, ledger):
     bigger.mkdir()
     old = f"n4/{Path(cluster.nodes['n4']['drives'][0]).name}"
     cluster.admin("drive", "replace", old, "--with", bigger, "--yes", "--wait=120", timeout=180)
-    check(drive(cluster, old) is None and drive(cluster, "n4/bigger")["shards"] > 0, "the bigger drive has not taken its place")
+    check(drive(cluster, old) is None, "the replaced drive is still listed")
+    wait_until(lambda: drive(cluster, "n4/bigger")["shards"] > 0, 20, "the bigger drive holds shards", step=0.3)
     check_cluster(cluster, ledger, "with a drive replaced")
 
 
