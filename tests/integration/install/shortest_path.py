@@ -24,8 +24,9 @@ AS_A_USER = ["setpriv", "--bounding-set=-net_bind_service", "--inh-caps=-net_bin
 
 def commands_of_manual(admin_port):
     """With the built program, and an admin port that no server of this machine has."""
-    first_section = (SOURCE / "docs/operate/tls.md").read_text().partition("\n### ")[0]
-    text = "".join(re.findall(r"```sh\n(.*?)```", first_section, re.DOTALL))
+    page = (SOURCE / "docs/operate/tls.md").read_text()
+    section = page.partition("\n## Open a trial to colleagues")[2].partition("\n## ")[0]
+    text = "".join(re.findall(r"```sh\n(.*?)```", section, re.DOTALL))
     text = text.replace("build/release/gabion", binary()).replace(":9001", f":{admin_port}").replace("sudo ", "")
     return text.replace("tools/quickstart", f"{SOURCE}/tools/quickstart --binary {binary()}").splitlines()
 
