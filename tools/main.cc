@@ -54,7 +54,7 @@ struct ConfigFlags {
           ->trigger_on_parse(is_list)
           ->group(in_help ? command.option_defaults()->get_group() : "");
     }
-    command.add_option("DRIVE", drives, "data directories, one per drive; /disk{1...6} expands");
+    command.add_option("DRIVE", drives, "data directories, one per drive; /mnt/drive{1...6} expands");
     if (in_help) gabion::tools::group_setting_flags(command);
   }
 

@@ -19,7 +19,7 @@ namespace gabion::admin {
 namespace {
 
 constexpr std::uint64_t kTokenSeconds = 3600;
-constexpr const char* kDriveHelp = "drive name, e.g. n3/disk1, or drive ID, of which the first 4 digits may be enough";
+constexpr const char* kDriveHelp = "drive name, e.g. n3/drive1, or drive ID, of which the first 4 digits may be enough";
 constexpr const char* kNodeOrDomainHelp = "node name, e.g. n3, or a whole failure domain, e.g. zone-a or zone-a/rack-7";
 
 // What is given on the command line: one for the whole of `gabion admin`.
