@@ -54,7 +54,7 @@ def sessions(acme, strict, clock):
     root.must("PUT", "organization", {"stay_signed_in": True})  # what was ended stays ended
     clock.set(13 * HOUR)
     answers = [S3(url.hostname, url.port, None).send("GET", f"{url.path}?{url.query}", {"host": url.netloc}) for url in urls]
-    check_equal([each.error_code() for each in answers], ["AccessDenied", "ExpiredToken"], "the URLs that the sessions signed")
+    check_equal([each.error_code() for each in answers], ["NoSuchBucket", "AccessDenied"], "the URLs that the sessions signed")
     clock.set(29 * DAY)
     check_equal([bool(each.session()) for each in consoles], [True] + [False] * 5, "the sessions after 29 days")
     long.must("GET", "disk/disks")

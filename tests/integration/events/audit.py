@@ -109,7 +109,7 @@ def what_is_recorded(server):
     own = exported(server, "--tenant", "default", "--since", "1h")
     check(own and all(r["tenant"] == "default" for r in own), "the records of a tenant")
     check_equal(exported(server, "--until", "2001-01-01"), [], "records from before there was a server")
-    audit(server, "export", "--since", "yesterday", code=2)
+    audit(server, "export", "--since", "sometime", code=2)
     text = "".join(path.read_text() for path in segments(server))
     check(ROOT.secret_key not in text and "Signature" not in text, "a secret is in the log")
     say("every request and every action is recorded")

@@ -160,11 +160,16 @@ def body(directory):
     check_equal(inside.returncode, 0, "the exit code of the part in the namespaces")
 
 
-if __name__ == "__main__" and len(sys.argv) == 1:
-    run_test(body)
-else:
+def in_namespaces(directory):
     try:
-        on_machine(Path(sys.argv[1]))
+        on_machine(directory)
     except Exception:
         say(output_of("sh", "-c", "tail -n 30 /run/gabion.log || true"))
         raise
+
+
+if __name__ == "__main__":
+    if len(sys.argv) > 1:
+        in_namespaces(Path(sys.argv[1]))
+    else:
+        run_test(body)

@@ -180,8 +180,8 @@ def forgotten_passwords(site):
     say("an intruder may have set the address")
     reset["token"] = site.office.command("user", "reset", "ann").stdout.strip().rpartition("/")[2]
     Console(site.server.admin_port).must("POST", "password-link/redeem", reset)
-    site.check_told("ann@firm.test", "password")
-    check("confirm" in site.mail.next().subject.lower(), "the address is not confirmed again")
+    subjects = sorted(each.subject for each in site.mail.take(2))
+    check(subjects[0].startswith("Confirm") and "Your password at" in subjects[1], f"the confirmation and the notice: {subjects}")
     check(not site.office.json("user", "show", "ann")["emailConfirmed"], "the address can undo an administrator's reset")
 
 

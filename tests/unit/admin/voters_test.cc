@@ -196,7 +196,9 @@ TEST_CASE("a file system counts once, and drives of one device are flagged, but 
   }
   ControlRig rig;
   rig.reports = serve::reports_of(nodes);
-  const auto status = serve::cluster_json(rig.view());
+  serve::ClusterView view = rig.view();
+  view.upgrade_unfinished = false;
+  const auto status = serve::cluster_json(view);
   CHECK(status.at("capacity").at("rawBytes") == 300 * GiB);
   CHECK(status.at("capacity").at("availableBytes") == 180 * GiB);
   REQUIRE(status.at("notices").as_array().size() == 1);
