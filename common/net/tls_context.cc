@@ -120,7 +120,8 @@ Result<void> TlsContext::use(const Result<std::vector<Pair>>& pairs) {
 
 std::vector<std::string> TlsContext::chains() const {
   std::vector<std::string> out;
-  for (const Pair& pair : material()->pairs) out.push_back(pair.chain);
+  const auto current = material();
+  for (const Pair& pair : current->pairs) out.push_back(pair.chain);
   return out;
 }
 
