@@ -122,7 +122,7 @@ Result<void> AdminPortNote::publish(const std::string& text) {
                        ::write(file, text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
                        std::rename(fresh.c_str(), path_.c_str()) == 0;
   if (!is_done) {
-    const Error error = errno_error(errno, "write", path_);
+    Error error = errno_error(errno, "write", path_);
     ::unlink(fresh.c_str());
     ::close(file);
     return error;
