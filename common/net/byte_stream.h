@@ -52,9 +52,11 @@ class ByteStream {
   virtual task<Result<PeerName>> identify() { co_return PeerName(); }
 
   // Mutual TLS can carry bytes between its records, which it neither encrypts nor authenticates. The reader must know where they
-  // come and how many they are: exactly at the end of a write_all(), as told by the bytes before them.
+  // come and how many they are: the bytes inside TLS that precede them tell it.
   virtual bool has_bypass() const { return false; }
   virtual task<Result<std::size_t>> read_bypassing(MutableBytes into) { return read_some(into); }
+  // The pieces at even positions go inside TLS, and the others between its records, with one system call where possible. The
+  // former are copied, so they should be short.
   virtual task<Result<void>> write_bypassing(std::span<const ByteView> pieces) { return write_all(pieces); }
 };
 

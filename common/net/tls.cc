@@ -88,6 +88,9 @@ class TlsStream final : public SocketStream {
 
   // OpenSSL returns one record for each call. Those that it has read ahead are joined, as large pieces are cheaper to hash.
   task<Result<std::size_t>> read_some(MutableBytes into) override {
+    if (usable() && !read_error_ && would_wait(into)) {
+      if (const auto error = co_await wait_readable()) co_return io_error(error.value(), "TLS read");
+    }
     for (;;) {
       CO_CHECK(usable());
       if (read_error_) co_return *read_error_;
@@ -139,7 +142,13 @@ class TlsStream final : public SocketStream {
     co_return co_await receive_plain(into);
   }
 
-  task<Result<void>> write_bypassing(std::span<const ByteView> pieces) override { return send_all(pieces); }
+  task<Result<void>> write_bypassing(std::span<const ByteView> pieces) override {
+    CO_CHECK(usable());
+    const std::unique_ptr<BIO, decltype(&BIO_free)> records(BIO_new(BIO_s_mem()), BIO_free);
+    GABION_CHECK(records != nullptr, "out of memory for a TLS connection");
+    CO_TRY(const std::vector<ByteView> sent, encrypt_even_pieces(pieces, records.get()));
+    co_return co_await send_all(sent);
+  }
 
   task<void> close() override {
     // Without a finished handshake there is nobody to say goodbye to.
@@ -212,6 +221,38 @@ class TlsStream final : public SocketStream {
       if (errno != EAGAIN && errno != EINTR) co_return io_error(errno, "recv");
       if (const auto error = co_await wait_readable()) co_return io_error(error.value(), "recv");
     }
+  }
+
+  // Returns the pieces, with each even one replaced by its TLS records, which are in the memory of `records`.
+  Result<std::vector<ByteView>> encrypt_even_pieces(std::span<const ByteView> pieces, BIO* records) {
+    BIO* const socket = SSL_get_wbio(ssl_.get());
+    BIO_up_ref(socket);
+    BIO_up_ref(records);
+    SSL_set0_wbio(ssl_.get(), records);
+    std::vector<std::size_t> ends;
+    for (std::size_t i = 0; i < pieces.size(); i += 2) {
+      std::size_t n = 0;
+      for (ByteView rest = pieces[i]; !rest.empty() && !failed_; rest = rest.subspan(n)) {
+        failed_ = SSL_write_ex(ssl_.get(), rest.data(), rest.size(), &n) != 1;
+        if (failed_) n = 0;
+      }
+      ends.push_back(BIO_ctrl_pending(records));
+    }
+    SSL_set0_wbio(ssl_.get(), socket);
+    if (failed_) return tls_error("TLS write");
+    char* memory = nullptr;
+    BIO_get_mem_data(records, &memory);
+    std::vector<ByteView> out(pieces.begin(), pieces.end());
+    for (std::size_t i = 0, begin = 0; i < ends.size(); begin = ends[i++]) {
+      out[2 * i] = as_bytes(std::string_view(memory + begin, ends[i] - begin));
+    }
+    return out;
+  }
+
+  // Between nodes, a short read asks for the next message, which has rarely arrived when the last one has been read.
+  bool would_wait(MutableBytes into) const {
+    return into.size() < kRecordBytes && has_bypass() && SSL_is_init_finished(ssl_.get()) && SSL_has_pending(ssl_.get()) == 0 &&
+           BIO_ctrl_pending(SSL_get_rbio(ssl_.get())) == 0;
   }
 
   task<Result<void>> write_piece(ByteView piece) {

@@ -1,5 +1,8 @@
 #include "common/rpc/connection.h"
 
+#include <array>
+#include <cstring>
+
 #include "common/check.h"
 #include "common/log.h"
 #include "common/rpc/status.h"
@@ -8,6 +11,7 @@ namespace gabion::rpc {
 namespace {
 
 constexpr Duration kLastWords = std::chrono::milliseconds(100);
+constexpr std::size_t kReadTogether = 4 * KiB;
 // Strangers have no business with anything large.
 constexpr FrameLimits kStrangerLimits{.meta = 64 * KiB, .payload = 0};
 
@@ -66,20 +70,38 @@ task<void> Connection::run() {
   host_.metrics.connections.add(-1);
 }
 
+// Small frames are read together. What is large, or bypasses TLS, goes straight to its place.
 task<void> Connection::read_loop() {
   FrameDecoder decoder(frame_limits(peer_, *stream_));
+  std::array<std::byte, kReadTogether> together;
   while (!ended_) {
-    auto reading = decoder.bypassing() ? stream_->read_bypassing(decoder.room()) : stream_->read_some(decoder.room());
+    const bool is_direct = decoder.bypassing() || decoder.room().size() >= together.size();
+    const MutableBytes into = is_direct ? decoder.room() : together;
+    auto reading = decoder.bypassing() ? stream_->read_bypassing(into) : stream_->read_some(into);
     const auto n = co_await std::move(reading);
     if (!n) co_return end(n.error());
     heard_ = true;
     host_.metrics.bytes_in.add(*n);
-    const auto complete = decoder.commit(*n);
-    if (!complete) co_return end(complete.error());
-    if (!*complete) continue;
-    const auto accepted = accept(decoder.take());
+    const auto accepted = is_direct ? commit(decoder, *n) : feed(decoder, into.first(*n));
     if (!accepted) co_return end(accepted.error());
   }
+}
+
+Result<void> Connection::commit(FrameDecoder& decoder, std::size_t bytes) {
+  TRY(const bool complete, decoder.commit(bytes));
+  return complete ? accept(decoder.take()) : Result<void>();
+}
+
+Result<void> Connection::feed(FrameDecoder& decoder, ByteView bytes) {
+  while (!bytes.empty() && !ended_) {
+    if (decoder.bypassing()) return Error(Errc::invalid, "bytes that bypass TLS must follow the end of a record");
+    const MutableBytes room = decoder.room();
+    const std::size_t taken = std::min(room.size(), bytes.size());
+    std::memcpy(room.data(), bytes.data(), taken);
+    bytes = bytes.subspan(taken);
+    TRY_OK(commit(decoder, taken));
+  }
+  return {};
 }
 
 task<void> Connection::write_loop() {

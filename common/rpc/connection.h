@@ -90,6 +90,8 @@ class Connection final : private net::DeadlineTarget {
   bool is_stranger() const { return peer_.node == NodeId{}; }
   task<void> read_loop();
   task<void> write_loop();
+  Result<void> commit(FrameDecoder& decoder, std::size_t bytes);
+  Result<void> feed(FrameDecoder& decoder, ByteView bytes);
   Result<void> accept(Frame frame);
   Result<void> accept_question(Frame frame);
   void accept_answer(Frame frame);

@@ -7,8 +7,10 @@ namespace {
 
 // Small frames that wait together share one write and one TLS record.
 constexpr std::size_t kBatchBytes = 16 * KiB;
-// Below this, the second write and the key of the proof cost what encryption would. Such a frame is a batch by itself.
-constexpr std::size_t kBypassFrom = 2 * kBatchBytes;
+// Shards that bypass TLS join them, up to this size of the whole write.
+constexpr std::size_t kBypassingBatchBytes = 512 * KiB;
+// Below this, the key of the proof costs what encryption would.
+constexpr std::size_t kBypassFrom = 8 * KiB;
 constexpr std::uint16_t kBypassVersion = 4;
 
 enum Class : std::size_t { urgent, interactive, background };
@@ -70,16 +72,19 @@ OutgoingFrame FrameWriter::take_from(Queue& queue) {
 // One frame of any size, or several that are small together. Calls that nobody waits for any more are left out.
 std::vector<OutgoingFrame> FrameWriter::take_batch() {
   std::vector<OutgoingFrame> batch;
-  std::size_t bytes = 0;
+  std::size_t bytes = 0, inside_tls = 0;
   while (Queue* queue = next_queue()) {
-    const std::size_t size = queue->frames.front().size();
-    if (!batch.empty() && bytes + size > kBatchBytes) break;
+    OutgoingFrame& next = queue->frames.front();
+    next.head.bypasses = may_bypass(next);
+    const std::size_t size = next.size(), encrypted = next.head.bypasses ? size - next.payload.front().size() : size;
+    if (!batch.empty() && (inside_tls + encrypted > kBatchBytes || bytes + size > kBypassingBatchBytes)) break;
     OutgoingFrame frame = take_from(*queue);
     if (frame.head.kind == FrameKind::call && !still_wanted_(frame.head.id)) {
       queued_bytes_ -= size;
       continue;
     }
     bytes += size;
+    inside_tls += encrypted;
     batch.push_back(std::move(frame));
   }
   return batch;
@@ -94,36 +99,38 @@ bool FrameWriter::may_bypass(const OutgoingFrame& frame) const {
 }
 
 task<Result<void>> FrameWriter::write(std::vector<OutgoingFrame> batch) {
-  std::vector<std::string> heads;
-  heads.reserve(batch.size());
-  std::vector<ByteView> pieces;
-  std::size_t bytes = 0;
-  std::size_t posts = 0;
-  ByteView bypassing;
+  std::vector<std::string> inside_tls(1);
+  std::vector<ByteView> bypassing, pieces;
+  std::size_t bytes = 0, posts = 0, bypassing_bytes = 0;
   const TimePoint now = clock_.now();
+  // Such a frame is alone in its batch.
+  const bool is_too_large_to_copy = !batch.front().head.bypasses && batch.front().size() > kBatchBytes;
   for (OutgoingFrame& frame : batch) {
     frame.head.deadline_ms = remaining_ms(frame.deadline, now);
     bytes += frame.size();  // as it was queued, without a proof
     if (frame.head.kind == FrameKind::post) posts += frame.size();
-    if (may_bypass(frame)) {
-      bypassing = frame.payload.front().view();
-      make_bypassing(frame.head, frame.meta, bypassing, rng_);
-    }
-    heads.push_back(encode_frame(frame.head, frame.meta, frame.payload));
-    pieces.push_back(as_bytes(heads.back()));
-    for (const Bytes& piece : frame.payload) {
-      if (!piece.empty() && !frame.head.bypasses) pieces.push_back(piece.view());
+    if (frame.head.bypasses) make_bypassing(frame.head, frame.meta, frame.payload.front().view(), rng_);
+    inside_tls.back() += encode_frame(frame.head, frame.meta, frame.payload);
+    if (frame.head.bypasses) {
+      bypassing_bytes += bypassing.emplace_back(frame.payload.front().view()).size();
+      inside_tls.emplace_back();
+    } else if (!is_too_large_to_copy) {
+      for (const Bytes& piece : frame.payload) inside_tls.back() += piece.text();
     }
   }
-  auto written = co_await stream_.write_all(pieces);
-  if (written && !bypassing.empty()) {
-    const std::span<const ByteView> payload(&bypassing, 1);
-    written = co_await stream_.write_bypassing(payload);
-    if (written) bytes_bypassing_.add(bypassing.size());
+  for (std::size_t i = 0; i < inside_tls.size() && !inside_tls[i].empty(); ++i) {
+    pieces.push_back(as_bytes(inside_tls[i]));
+    if (i < bypassing.size()) pieces.push_back(bypassing[i]);
   }
+  if (is_too_large_to_copy) {
+    for (const Bytes& piece : batch.front().payload) pieces.push_back(piece.view());
+  }
+  auto writing = bypassing.empty() ? stream_.write_all(pieces) : stream_.write_bypassing(pieces);
+  const auto written = co_await std::move(writing);
   queued_bytes_ -= bytes;
   queued_posts_ -= posts;
   if (written) bytes_out_.add(bytes);
+  if (written) bytes_bypassing_.add(bypassing_bytes);
   co_return written;
 }
 

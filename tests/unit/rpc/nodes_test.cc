@@ -79,6 +79,28 @@ TEST_CASE("large shards bypass TLS once the cluster has no older node, and are s
   }
 }
 
+TEST_CASE("calls that wait together arrive whole, whether or not they bypass TLS") {
+  TestCluster cluster;
+  std::atomic<std::uint16_t> oldest{kProtocolVersion};
+  TestNode a({cluster.id, n1, &oldest}, cluster.tls(n1)), b({cluster.id, n2, &oldest}, cluster.tls(n2));
+  a.knows({b.address()});
+  constexpr std::array<std::size_t, 8> kSizes{1, 100, 4 * KiB, 8 * KiB - 1, 8 * KiB, 16 * KiB, 17 * KiB, 600 * KiB};
+  std::vector<Bytes> sent;
+  std::vector<task<Result<Reply>>> calls;
+  std::size_t bypassing = 0;
+  for (int i = 0; i < 200; ++i) {
+    const Buffer payload(kSizes[cluster.rng.below(kSizes.size())]);
+    cluster.rng.fill(payload.span());
+    const bool is_shard = cluster.rng.below(4) != 0;
+    if (is_shard && payload.size() >= 8 * KiB) bypassing += payload.size();
+    const Method method = is_shard ? Method::shard_put : Method::metadata_commit;
+    calls.push_back(a.channel(n2).call(a.within(60s), method, "echo", {sent.emplace_back(payload)}));
+  }
+  const auto replies = block_on(a.executors()[0], gather(std::move(calls)));
+  for (std::size_t i = 0; i < sent.size(); ++i) CHECK((replies[i] && replies[i]->payload == sent[i]));
+  CHECK(a.metrics.bytes_bypassing.value() == bypassing);
+}
+
 TEST_CASE("what is not urgent has connections of its own, served by a thread of its own") {
   TestCluster cluster;
   TestNode a(cluster, n1), b(cluster, n2);
