@@ -78,7 +78,7 @@ Result<Loaded> load_named_or_installed(const std::string& config_file) {
   return load_local(file, variables ? *variables : FileVariables());
 }
 
-// Whose word about the admin port counts: this user's, and that of whoever has the server's data anyway.
+// The users whose notes about the admin port are trusted: the caller, and the owners of the server's drives.
 std::vector<uid_t> server_users(const std::vector<std::string>& drives) {
   std::vector<uid_t> users{::geteuid()};
   for (const std::string& drive : drives) {
