@@ -51,7 +51,8 @@ class Node(Server):
         return ssl.get_server_certificate(("127.0.0.1", self.admin_port)) == self.chain.read_text()
 
     def notes(self):
-        return list(Path("/dev/shm").glob(f"gabion-port-*-local-{self.admin_port}"))
+        network = os.stat("/proc/self/ns/net").st_ino
+        return list(Path("/dev/shm").glob(f"gabion-port-{os.geteuid()}-{network}-local-{self.admin_port}"))
 
 
 def make_expired_certificate(node):
