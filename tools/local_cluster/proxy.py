@@ -42,7 +42,7 @@ class Proxy:
         return await asyncio.start_server(connected, self.address(number), OUTSIDE)
 
     async def connect(self, target, reader, writer):
-        source = await self.speaker(writer.get_extra_info("peername"))
+        source = await self.speaker(writer.get_extra_info("peername"), writer.get_extra_info("sockname"))
         await self.whole(source, target, caller=source)
         onward_reader, onward_writer = await asyncio.open_connection(self.address(target), INSIDE)
         await asyncio.gather(self.pass_on(reader, onward_writer, source, target, source),
@@ -70,10 +70,10 @@ class Proxy:
         return any(link == [source, target] and (size > larger_than if larger_than else caller == source)
                    for *link, larger_than in self.state["network"]["blocks"])
 
-    async def speaker(self, peer):
+    async def speaker(self, peer, own):
         """The number of the node whose connection this is."""
         for _ in range(20):  # a node that has just started is not in the list yet
-            socket = f"socket:[{inode_of(peer)}]"
+            socket = f"socket:[{inode_of(peer, own)}]"
             for node in self.state["nodes"]:
                 if node["pid"] and socket in files_of(node["pid"]):
                     return node["number"]
@@ -81,13 +81,16 @@ class Proxy:
         return None
 
 
-def inode_of(peer):
-    """Of the socket at this address, in the kernel's list."""
-    host = "".join(f"{int(part):02X}" for part in reversed(peer[0].split(".")))
-    wanted = f"{host}:{peer[1]:04X}"
+def as_listed(address):
+    return "".join(f"{int(part):02X}" for part in reversed(address[0].split("."))) + f":{address[1]:04X}"
+
+
+def inode_of(local, remote):
+    """Of the socket in the kernel's list. Connections to different servers can have the same local address and port."""
+    wanted = [as_listed(local), as_listed(remote)]
     for line in Path("/proc/net/tcp").read_text().splitlines()[1:]:
         fields = line.split()
-        if fields[1] == wanted:
+        if fields[1:3] == wanted:
             return fields[9]
     return None
 
