@@ -189,7 +189,7 @@ Result<Bytes> DriveStore::read_cells(File& file, const ShardKey& key, const Inde
     if (!head || head->key != key || head->sequence != entry.sequence || head->length != entry.length) {
       return corrupt(key, "its record is damaged");
     }
-    if (!cells_match(head_view.subspan(kRecordHeadBytes), first, cells.view())) {
+    if (range.checks_cells && !cells_match(head_view.subspan(kRecordHeadBytes), first, cells.view())) {
       return corrupt(key, "a checksum does not match");
     }
   }
@@ -249,7 +249,7 @@ task<Result<Bytes>> DriveStore::read_range(Context ctx, ShardKey key, Range rang
 task<Result<Bytes>> DriveStore::read(Context ctx, ShardKey key, std::uint32_t offset, std::uint32_t length) {
   CO_CHECK(usable(ctx));
   metrics_.reads.add();
-  Range range{offset, length};
+  Range range{.offset = offset, .length = length, .checks_cells = !ctx.caller_verifies};
   ReadMode mode = ReadMode::cached_only;
   if (length >= options_.direct_bytes) {
     // Large shards are written past the page cache. Looking for one there is not only in vain: the kernel starts to read it.
@@ -270,7 +270,8 @@ std::optional<Bytes> DriveStore::read_at_once(Context ctx, ShardKey key, std::ui
   // Large reads are not tried twice.
   if (length == 0 || length > kAtOnceMax || !usable(ctx)) return std::nullopt;
   if (length >= options_.direct_bytes && !recent_.refresh(key, offset)) return std::nullopt;
-  auto bytes = read_now(key, Range{offset, length}, ReadMode::cached_only);
+  const Range range{.offset = offset, .length = length, .checks_cells = !ctx.caller_verifies};
+  auto bytes = read_now(key, range, ReadMode::cached_only);
   if (!bytes) return std::nullopt;
   metrics_.reads.add();
   metrics_.read_bytes.add(bytes->size());

@@ -92,6 +92,7 @@ class DriveStore final : public ShardStore, public CheckableDrive {
     std::uint32_t offset = 0;
     std::uint32_t length = 0;  // 0: to the end
     bool read_again = false;   // so it goes through the page cache, however large it is
+    bool checks_cells = true;
   };
   Result<void> usable(const Context& ctx) const;
   Result<std::optional<IndexEntry>> find(const ShardKey& key, ReadMode mode);

@@ -94,6 +94,7 @@ class ShardStore {
 
   // `length` bytes from `offset`, every cell they touch verified. not_found; corrupt: a checksum did not match, nothing
   // is returned; unavailable: the drive failed; invalid: outside the shard. length 0 means to the end.
+  // With ctx.caller_verifies the cells are not verified: a caller that finds wrong bytes reads them again without it.
   virtual task<Result<Bytes>> read(Context ctx, ShardKey key, std::uint32_t offset, std::uint32_t length) = 0;
 
   // As read(), if it needs no waiting, which saves the cost of a task. nullopt: read() must be asked, and gives any error.

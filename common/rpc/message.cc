@@ -59,6 +59,7 @@ Result<Question> read_question(Frame frame, TimePoint now) {
   if (frame.head.deadline_ms != kNoDeadline) question.ctx.deadline = now + std::chrono::milliseconds(frame.head.deadline_ms);
   question.ctx.trace = load_le<std::uint64_t>(frame.meta.data() + header_size);
   question.ctx.priority = frame.head.priority;
+  question.ctx.caller_verifies = frame.head.caller_verifies;
   question.method = static_cast<Method>(frame.head.method);
   frame.meta.resize(header_size);
   question.header = std::move(frame.meta);

@@ -21,7 +21,6 @@ constexpr std::size_t kPrefetchMemoryLimit = 128 * MiB;
 }  // namespace
 
 bool PrefetchedBlock::request(Core& core, Context ctx, const Executor& executor, const BlockRef& block, Which which) {
-  ctx.caller_verifies = true;
   const std::size_t size = BlockLayout(block).shard_bytes();
   const bool distant = which == Which::distant;
   const std::size_t needed = size * static_cast<std::size_t>(std::ranges::count(shards_, distant, &Shard::is_distant));
@@ -34,6 +33,7 @@ bool PrefetchedBlock::request(Core& core, Context ctx, const Executor& executor,
   for (Shard& shard : shards_) {
     if (shard.is_distant != distant) continue;
     shard.is_requested = true;
+    ctx.caller_verifies = shard.index < BlockLayout(block).needed();  // as in ShardFetch::context_for()
     for (std::size_t begin = 0; begin < size; begin += kPrefetchPart) {
       const ShardRange range{shard.index, static_cast<std::uint32_t>(begin),
                              static_cast<std::uint32_t>(std::min(size, begin + kPrefetchPart))};

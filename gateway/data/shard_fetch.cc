@@ -55,6 +55,13 @@ void ShardFetch::list_sources() {
 
 // --- Reads ---
 
+// Drives always verify parity. A read that is repeated after a failed tag may not use it, and so would not find its damage.
+Context ShardFetch::context_for(unsigned shard) const {
+  Context ctx = ctx_;
+  ctx.caller_verifies = request_.caller_verifies && shard < layout_.needed();
+  return ctx;
+}
+
 void ShardFetch::start(const Source& source, const ShardRange& range) {
   auto read = std::make_unique<Read>();
   read->shard = source.shard;
@@ -77,7 +84,7 @@ void ShardFetch::start(const Source& source, const ShardRange& range) {
   const chunkserver::ShardKey key{request_.block.id, static_cast<std::uint8_t>(source.shard)};
   std::optional<Bytes> bytes;
   auto* store = view_->drives[source.drive].store;
-  if (!reads_.back()->prefetched) bytes = store->read_at_once(ctx_, key, range.begin, range.end - range.begin);
+  if (!reads_.back()->prefetched) bytes = store->read_at_once(context_for(source.shard), key, range.begin, range.end - range.begin);
   if (bytes) {
     end_read(*reads_.back(), std::move(*bytes));
   } else if (!spawn(executor_, core_.gate, "read shard", read_shard(shared_from_this(), reads_.size() - 1))) {
@@ -95,9 +102,7 @@ task<void> ShardFetch::read_shard(std::shared_ptr<ShardFetch> self, std::size_t 
   }
   const chunkserver::ShardKey key{self->request_.block.id, static_cast<std::uint8_t>(read.shard)};
   auto* store = self->view_->drives[read.drive].store;
-  Context ctx = self->ctx_;
-  ctx.caller_verifies = self->request_.caller_verifies;
-  auto bytes = co_await store->read(ctx, key, read.begin, read.end - read.begin);
+  auto bytes = co_await store->read(self->context_for(read.shard), key, read.begin, read.end - read.begin);
   self->end_read(read, std::move(bytes));
 }
 

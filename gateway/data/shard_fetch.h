@@ -73,6 +73,7 @@ class ShardFetch : public std::enable_shared_from_this<ShardFetch> {
   // The shard itself from where it was before the ring changed. False when it cannot be there or was looked for already.
   bool start_former(const Target& target);
   bool tried(const Source& source, const ShardRange& range) const;
+  Context context_for(unsigned shard) const;
   void start(const Source& source, const ShardRange& range);
   static task<void> read_shard(std::shared_ptr<ShardFetch> self, std::size_t read);
   void end_read(Read& read, Result<Bytes> bytes);

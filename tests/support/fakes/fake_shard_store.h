@@ -50,7 +50,7 @@ class FakeShardStore final : public chunkserver::ShardStore {
     corrupt_.clear();
   }
   bool lose(const ShardKey& key) { return shards_.erase(key) != 0; }
-  // Every read that touches the cell says corrupt. nullopt: every cell.
+  // Every read that touches the cell says corrupt, or gives a wrong byte to a caller that verifies. nullopt: every cell.
   void corrupt(const ShardKey& key, std::optional<std::size_t> cell = std::nullopt) { corrupt_[key].insert(cell ? *cell : kAll); }
   void corrupt_everything() {
     for (const auto& [key, bytes] : shards_) corrupt(key);
@@ -102,11 +102,14 @@ class FakeShardStore final : public chunkserver::ShardStore {
     if (it == shards_.end()) co_return Error(Errc::not_found, "no such shard");
     if (offset > it->second.size() || length > it->second.size() - offset) co_return Error(Errc::invalid, "outside the shard");
     const std::size_t count = length == 0 ? it->second.size() - offset : length;
-    if (is_corrupt(key, offset, count)) co_return Error(Errc::corrupt, "a cell's checksum does not match");
+    const bool is_damaged = is_corrupt(key, offset, count);
+    if (is_damaged && !ctx.caller_verifies) co_return Error(Errc::corrupt, "a cell's checksum does not match");
     calls.bytes_read += count;
-    if (faults.changed_on_the_way && ctx.caller_verifies) {
+    if (is_damaged || (faults.changed_on_the_way && ctx.caller_verifies)) {
       std::string changed(it->second.slice(offset, count).text());
-      changed.front() = static_cast<char>(~changed.front());
+      for (std::size_t at = 0; at < count; at += chunkserver::kCellBytes - (offset + at) % chunkserver::kCellBytes) {
+        if (!is_damaged || is_corrupt(key, offset + at, 1)) changed[at] = static_cast<char>(~changed[at]);
+      }
       co_return Bytes::copy_of(changed);
     }
     co_return it->second.slice(offset, count);

@@ -300,6 +300,11 @@ TEST_CASE("a range read of a shard with one bad cell returns the good cells and 
   CHECK(cell(0)->text() == std::string_view(text).substr(0, kCellBytes));
   CHECK(code_of(cell(1)) == Errc::corrupt);
   CHECK(cell(2)->text() == std::string_view(text).substr(2 * kCellBytes));
+  Context verifying;
+  verifying.caller_verifies = true;
+  CHECK(world.world.run(world.store().read(verifying, key_of(1), kCellBytes, kCellBytes)).has_value());
+  CHECK(world.store().read_at_once(verifying, key_of(1), kCellBytes, kCellBytes).has_value());
+  CHECK_FALSE(world.store().read_at_once({}, key_of(1), kCellBytes, kCellBytes).has_value());
 }
 
 TEST_CASE("an unreadable sector is a bad shard and not a failed drive") {

@@ -85,6 +85,14 @@ TEST_CASE("a download survives any fault of a prefetched shard or of nearby pari
   CHECK(w.memory.used() == 0);
 }
 
+TEST_CASE("a download reports corrupt parity for repair, although it can do without it") {
+  DistantWorld w({4, 2}, 10 * MiB);
+  w.drive_of(5).corrupt(DataWorld::key(w.block(w.id).id, 5), 17);
+  CHECK(w.download());
+  w.settle();
+  CHECK(w.store.core().repairs.take().size() == 1);
+}
+
 TEST_CASE("an abandoned download has prefetched within its share of the memory, and frees it") {
   DistantWorld w({4, 2}, 64 * MiB, 48 * MiB);
   auto reader = w.world.run(w.store.read(Context(), metadata::kRootGroup, w.id, w.metadata.at(w.id), 0, 64 * MiB)).value();

@@ -24,6 +24,9 @@ TEST_CASE("calls through the loopback carry header, payload, context, errors and
   CHECK(reply->payload.text() == "payload");
   CHECK(handler.last_trace == 99);
   CHECK(handler.last_priority == Priority::background);
+  CHECK_FALSE(handler.last_caller_verifies);
+  REQUIRE(world.run(channel.call(Context{.caller_verifies = true}, Method::shard_read, "echo", {})).has_value());
+  CHECK(handler.last_caller_verifies);
   CHECK(world.run(channel.call(ctx, Method::shard_put, "peer", {}))->header == "n7");
   CHECK(world.run(channel.call(ctx, Method::shard_put, "fail", {})).error().message == "ask n2");
 
@@ -34,7 +37,7 @@ TEST_CASE("calls through the loopback carry header, payload, context, errors and
 
   channel.post(Method::raft_message, "echo", {});
   world.run(channel.stop());
-  CHECK(handler.calls == 5);
+  CHECK(handler.calls == 6);
   CHECK(handler.under_way == 0);
   CHECK(world.run(channel.call(ctx, Method::shard_put, "echo", {})).error().code == Errc::unavailable);
 }

@@ -28,12 +28,14 @@ class ScriptedHandler final : public rpc::Handler {
   std::atomic<int> calls{0}, under_way{0}, most_under_way{0};
   std::atomic<std::uint64_t> last_trace{0};
   std::atomic<Priority> last_priority{Priority::interactive};
+  std::atomic<bool> last_caller_verifies{false};
   std::string noted;  // of "note ...", in order; for one thread
 
  private:
   task<Result<rpc::Reply>> act(Context ctx, rpc::Peer peer, rpc::Method method, std::string header, Bytes payload) {
     last_trace = ctx.trace;
     last_priority = ctx.priority;
+    last_caller_verifies = ctx.caller_verifies;
     if (header.starts_with("note ")) {
       noted += header.substr(5);
       co_return rpc::Reply{};
