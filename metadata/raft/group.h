@@ -8,6 +8,7 @@
 #include <map>
 #include <mutex>
 
+#include "metadata/least_time.h"
 #include "metadata/raft/election_guard.h"
 #include "metadata/raft/journal.h"
 #include "metadata/raft/library.h"
@@ -100,6 +101,7 @@ class NodeGroup final : public RaftGroup, private Library::Host {
     std::vector<Reader*> readers;
     std::vector<NodeId> confirmed;
     LogicalTime began;  // before its first ping
+    TimePoint asked;    // when its first ping was sent
   };
   struct Outgoing {
     std::uint64_t position = 0;  // goes when the journal is durable up to there
@@ -237,6 +239,7 @@ class NodeGroup final : public RaftGroup, private Library::Host {
   std::vector<ReadRound> confirmed_rounds_;  // wait for their index to be applied
   std::uint64_t rounds_ = 0;
   TimePoint asked_;
+  LeastTime round_time_;
   bool retrying_ = false;
   bool changing_ = false;
 

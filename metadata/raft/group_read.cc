@@ -65,8 +65,13 @@ bool NodeGroup::knows_committed() const { return library_.committed() >= read_fl
 
 void NodeGroup::start_round() {
   if (new_readers_.empty() || !leads_ || !knows_committed() || open_rounds_.size() >= kOpenRoundsMax) return;
-  if (!open_rounds_.empty() && clock_.now() - asked_ < kSpacing) return retry_soon();
-  open_rounds_.emplace_back(++rounds_, library_.committed(), std::exchange(new_readers_, {})).began = LogicalTime::next();
+  // Nearby replicas that answer late are busy, and more pings would not help.
+  if (!open_rounds_.empty() && round_time_.get() < kSpacing) return;
+  const TimePoint now = clock_.now();
+  if (!open_rounds_.empty() && now - asked_ < kSpacing) return retry_soon();
+  ReadRound& round = open_rounds_.emplace_back(++rounds_, library_.committed(), std::exchange(new_readers_, {}));
+  round.began = LogicalTime::next();
+  round.asked = now;
   if (only_voter_ || planted(Bug::read_at_once)) confirm(self_, rounds_);
   else ask_round();
 }
@@ -111,6 +116,7 @@ void NodeGroup::confirm(NodeId by, std::uint64_t number) {
     if (std::ranges::count(round.confirmed, by) == 0) round.confirmed.push_back(by);
   }
   while (!open_rounds_.empty() && is_quorum_with(open_rounds_.front().confirmed)) {
+    round_time_.add(open_rounds_.front().asked, clock_.now());
     confirmed_rounds_.push_back(std::move(open_rounds_.front()));
     open_rounds_.pop_front();
   }

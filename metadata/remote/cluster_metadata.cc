@@ -55,7 +55,8 @@ void ClusterMetadata::set_members(std::vector<NodeId> members) {
       continue;
     }
     rpc::Channel* const channel = options_.peers == nullptr ? nullptr : options_.peers->find(node);
-    if (channel != nullptr) remotes.push_back(std::make_shared<RemoteMetadata>(*channel, node, options_.group));
+    if (channel == nullptr) continue;
+    remotes.push_back(std::make_shared<RemoteMetadata>(*channel, node, options_.group, options_.local_term));
   }
   remotes_ = std::move(remotes);
   alone_.store(options_.local != nullptr && remotes_.empty());
@@ -138,7 +139,6 @@ task<Result<Value>> ClusterMetadata::persist(Context ctx, Kind kind, Ask ask) {
     if (const auto chosen = choose(turn, avoided)) {
       Context limited = ctx;
       limited.deadline = alone() ? give_up : std::min(give_up, options_.clock->now() + options_.attempt);
-      if (kind == Kind::read && chosen->remote && options_.local_term) limited.witness_term = options_.local_term();
       Result<Value> result = co_await ask(*chosen->metadata, limited);
       // A failed retry says nothing about the earlier attempt, and the caller would erase the blocks of a committed object.
       // `moved` is decided by the group, which remembers that attempt.

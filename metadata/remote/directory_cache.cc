@@ -7,7 +7,8 @@ namespace gabion::metadata {
 
 task<Result<Bucket>> DirectoryCache::bucket(Context ctx, Metadata& root, std::string name) {
   const bool cached = find(name) != nullptr;
-  const bool busy = lookups_.fetch_add(1) >= direct_max_ * read_millis_.load();
+  constexpr Duration kMilli = std::chrono::milliseconds(1);
+  const bool busy = lookups_.fetch_add(1) >= direct_max_ * (std::min(round_trip_.get(), 64 * kMilli) / kMilli);
   if (cached && busy) {
     const bool current = co_await check(ctx, root);
     if (const Entry entry = current ? find(name) : nullptr) {
@@ -18,8 +19,7 @@ task<Result<Bucket>> DirectoryCache::bucket(Context ctx, Metadata& root, std::st
   const std::uint64_t began = generation();
   const TimePoint asked = clock_->now();
   auto record = co_await root.bucket(ctx, std::move(name));
-  constexpr Duration kMilli = std::chrono::milliseconds(1);
-  read_millis_ = static_cast<unsigned>(std::clamp(clock_->now() - asked, kMilli, 64 * kMilli) / kMilli);
+  if (record) round_trip_.add(asked, clock_->now());
   --lookups_;
   if (record && !cached) fill({std::make_shared<const Bucket>(*record)}, began, false);
   co_return record;
@@ -97,7 +97,9 @@ task<bool> DirectoryCache::ask(Context ctx, Metadata& root) {
     applied = checks_applied_;
   }
   ctx.deadline = now + kCheckPatience;
+  ctx.reads_since = {};  // the check also serves calls that began later
   auto changes = co_await root.directory_changes(ctx, since);
+  if (changes) round_trip_.add(now, clock_->now());
   const std::lock_guard lock(mutex_);
   if (!changes) paused_until_ = clock_->now() + kPauseAfterFailure;
   if (!changes) co_return false;

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "common/async.h"
+#include "metadata/least_time.h"
 #include "metadata/metadata.h"
 
 namespace gabion::metadata {
@@ -26,8 +27,8 @@ class DirectoryCache {
   static constexpr Duration kPauseAfterFailure = std::chrono::seconds(2);
   static constexpr std::size_t kRemovedMax = 10'000;
 
-  // Up to `direct_max` concurrent lookups read from the leader, which is faster than waiting for the next check. A distant
-  // leader gets that many for each millisecond of a read, which bounds their rate in the same way.
+  // With a distant leader, a direct read is much faster than waiting for the next check. So `direct_max` concurrent
+  // lookups read from the leader for each whole millisecond of a round trip, which bounds their rate.
   explicit DirectoryCache(Clock* clock, unsigned direct_max = 4) : clock_(clock), direct_max_(direct_max) {}
 
   task<Result<Bucket>> bucket(Context ctx, Metadata& root, std::string name);
@@ -56,9 +57,9 @@ class DirectoryCache {
 
   Clock* const clock_;
   const unsigned direct_max_;
-  std::atomic<unsigned> lookups_{0};      // in progress
-  std::atomic<unsigned> read_millis_{1};  // of the last direct read
-  mutable std::mutex mutex_;              // guards the rest
+  std::atomic<unsigned> lookups_{0};  // in progress
+  LeastTime round_trip_;
+  mutable std::mutex mutex_;  // guards the rest
   // A check leaves an entry for every name that it reports, nullptr for a removed bucket. So fill(), which replaces nothing,
   // cannot bring back a record that changed while it was being read.
   std::map<std::string, Entry> entries_;

@@ -47,6 +47,7 @@ task<Result<rpc::Reply>> MetadataService::handle(Context ctx, rpc::Peer peer, rp
       group = request.group();
       ctx.witness = static_cast<std::uint32_t>(peer.node);
       ctx.witness_term = request.witness_term();
+      if (request.is_confirmed()) ctx.reads_since = created_;
       Metadata* const member = find_(group);
       if (member != nullptr) value = co_await read(ctx, *member, std::move(request));
       else value = nobody;

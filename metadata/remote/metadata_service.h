@@ -29,6 +29,8 @@ class MetadataService final : public rpc::Handler {
 
   const std::function<Metadata*(GroupId)> find_;
   const std::function<NodeId(GroupId)> leader_;
+  // For a confirmed read, any round of the replica's current leadership will do; see docs/design/round-trips.md.
+  const LogicalTime created_ = LogicalTime::current();
 };
 
 }  // namespace gabion::metadata

@@ -27,8 +27,13 @@ task<Result<Bytes>> RemoteMetadata::ask(Context ctx, rpc::Method method, std::st
 template <class Value, class Message>
 task<Result<Value>> RemoteMetadata::read(Context ctx, ReadRequest request) {
   request.set_group(group_);
-  request.set_witness_term(ctx.witness_term);
+  // Only in group 0, whose one state has both the bucket's rights and the object. Another group could answer with an object
+  // from before the rights that the request has read.
+  request.set_is_confirmed(group_ == kRootGroup && ctx.reads_since.precedes(confirmed_since_.load()));
+  const LogicalTime asked = LogicalTime::next();  // before the witness, which is a part of the confirmation
+  if (local_term_) request.set_witness_term(local_term_());
   CO_TRY(const Bytes payload, co_await ask(ctx, rpc::Method::metadata_read, request.SerializeAsString()));
+  if (!request.is_confirmed()) confirmed_since_.store(asked);
   Message message;
   if (!message.ParseFromArray(payload.data(), static_cast<int>(payload.size()))) {
     co_return Error(Errc::corrupt, fmt::format("node {} sent metadata that cannot be decoded", to_string(node_)));

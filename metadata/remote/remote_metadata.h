@@ -3,6 +3,7 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 
 #include "common/ids.h"
 #include "common/rpc/rpc.h"
@@ -14,8 +15,9 @@ class ReadRequest;
 
 class RemoteMetadata final : public Metadata {
  public:
-  RemoteMetadata(rpc::Channel& channel, NodeId node, GroupId group = kRootGroup)
-      : channel_(channel), node_(node), group_(group) {}
+  // `local_term` is that of ClusterMetadataOptions.
+  RemoteMetadata(rpc::Channel& channel, NodeId node, GroupId group = kRootGroup, std::function<std::uint64_t()> local_term = {})
+      : channel_(channel), node_(node), group_(group), local_term_(std::move(local_term)) {}
 
   NodeId node() const { return node_; }
   // Who leads, as the node said when it last answered not_leader. 0: it did not know.
@@ -66,7 +68,9 @@ class RemoteMetadata final : public Metadata {
   rpc::Channel& channel_;
   const NodeId node_;
   const GroupId group_;
+  const std::function<std::uint64_t()> local_term_;
   std::atomic<std::uint32_t> leader_{0};
+  std::atomic<LogicalTime> confirmed_since_{LogicalTime()};  // the member has confirmed its leadership after this moment
 };
 
 }  // namespace gabion::metadata

@@ -73,6 +73,7 @@ def body(directory):
     DiskApi.of(trio.nodes[0]).create("team").put("file", SMALL)
     for node in trio.nodes:
         check(node.s3().put("far", "small", SMALL).ok and node.s3().put("far", "sharded", SHARDED).ok, "the objects")
+    trio.delay = 0.002  # concurrent requests wait for each other's round trips unless the nodes are distant
     for name, (make, waves, *limits) in CASES.items():
         counts = [least_count(trio, make, waves, distance, limit) for distance, limit in enumerate(limits)]
         say(f"{name}: {counts[0]:g} at the leader, {counts[1]:g} elsewhere")

@@ -199,6 +199,17 @@ task<void> Cluster::client_get(NodeId node, std::string key) {
   operation.returned = world_.now_ns();
   seen_[key] = *value;
   oracle_.note(key, operation);
+  if (client_choices_.below(4) == 0) spawn(world_.executor(), gate_, "confirmed read", read_again(node, key, operation));
+}
+
+// A further read of the same request, as MetadataService passes it on. The machine may restart or lose its leadership first.
+task<void> Cluster::read_again(NodeId node, std::string key, linear::Operation operation) {
+  co_await world_.clock().sleep(std::chrono::milliseconds(client_choices_.below(500)));
+  const auto value = co_await read(node, key, patience(), Context{.reads_since = created_});
+  if (!value) co_return;
+  operation.value = *value;
+  operation.returned = world_.now_ns();
+  oracle_.note(key, operation);
 }
 
 std::string Cluster::registers_key() { return fmt::format("swap{}", ++swap_operations_ / kSwapKeyOperations); }

@@ -76,6 +76,7 @@ class Cluster {
   task<void> client_put(NodeId node, std::string key);
   task<void> client_swap(NodeId node, std::string key);
   task<void> client_get(NodeId node, std::string key);
+  task<void> read_again(NodeId node, std::string key, linear::Operation operation);
   task<void> bury(NodeId node, sim::Crash how);
   task<void> do_start(NodeId node);
   task<void> do_stop(NodeId node);
@@ -103,6 +104,7 @@ class Cluster {
   std::uint64_t numbers_ = 0;
   std::uint64_t swap_operations_ = 0;
   std::map<std::string, std::uint64_t> seen_;  // by clients, to have something to expect
+  const LogicalTime created_ = LogicalTime::current();
   std::uint64_t steps_ = 0;
 };
 

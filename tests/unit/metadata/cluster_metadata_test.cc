@@ -26,9 +26,11 @@ class MemberOfGroup final : public rpc::Handler {
   bool stands_still = false;   // and answers nobody
   bool lose_next = false;      // carries the next command out, and loses the leadership before it says so
   std::uint64_t asked = 0;
+  ReadRequest last_read;
 
   task<Result<rpc::Reply>> handle(Context ctx, rpc::Peer peer, rpc::Method method, std::string header, Bytes payload) override {
     ++asked;
+    if (method == rpc::Method::metadata_read) REQUIRE(last_read.ParseFromString(header));
     if (stands_still) {
       co_await clock_.sleep(ctx.deadline - clock_.now());
       co_return Error(Errc::deadline, "no answer");
@@ -93,6 +95,47 @@ TEST_CASE("the leader is found by the hint of another member and asked directly 
   for (int i = 0; i < 10; ++i) REQUIRE(group.world.run(group.metadata->bucket(Context(), "b")).has_value());
   CHECK(group.member(2).asked + group.member(3).asked == before);
   CHECK(group.metadata->leader() == NodeId{4});
+}
+
+TEST_CASE("a read is confirmed only if the same member has confirmed its leadership since the request began") {
+  Group group;
+  REQUIRE(group.commit(create_bucket("b")).has_value());
+  const auto begin_request = [] { return Context{.reads_since = LogicalTime::current()}; };
+  const auto is_confirmed = [&group](const Context& ctx) {
+    REQUIRE(group.world.run(group.metadata->bucket(ctx, "b")).has_value());
+    return group.member(static_cast<std::uint32_t>(group.leader)).last_read.is_confirmed();
+  };
+  const Context first = begin_request();
+  CHECK_FALSE(is_confirmed(first));
+  const Context second = begin_request();
+  CHECK(is_confirmed(first));
+  CHECK_FALSE(is_confirmed(second));     // the read before it confirmed nothing
+  CHECK_FALSE(is_confirmed(Context()));  // a request that writes
+  group.leader = NodeId{2};
+  CHECK_FALSE(is_confirmed(first));
+}
+
+TEST_CASE("a read in another group than 0 is never confirmed") {
+  Group group;
+  REQUIRE(group.commit(create_bucket("b")).has_value());
+  RemoteMetadata remote(group.peers.at(NodeId{4}), NodeId{4}, 1);
+  const Context ctx{.reads_since = LogicalTime::current()};
+  for (int i = 0; i < 2; ++i) REQUIRE(group.world.run(remote.bucket(ctx, "b")).has_value());
+  CHECK_FALSE(group.member(4).last_read.is_confirmed());
+}
+
+TEST_CASE("a request that begins after the witness was read does not rely on it") {
+  Group group;
+  REQUIRE(group.commit(create_bucket("b")).has_value());
+  Context later;
+  RemoteMetadata remote(group.peers.at(NodeId{4}), NodeId{4}, kRootGroup, [&later] {
+    later.reads_since = LogicalTime::current();
+    return std::uint64_t{7};
+  });
+  REQUIRE(group.world.run(remote.bucket(Context(), "b")).has_value());
+  REQUIRE(group.world.run(remote.bucket(later, "b")).has_value());
+  CHECK(group.member(4).last_read.witness_term() == 7);
+  CHECK_FALSE(group.member(4).last_read.is_confirmed());
 }
 
 TEST_CASE("a command whose answer was lost is decided once") {

@@ -127,6 +127,7 @@ class Trio {
   }
   Node& node(std::uint32_t n) { return *nodes_[n - 1]; }
   sim::SimWorld& world() { return world_; }
+  sim::SimNetwork& network() { return network_; }
 
   CommandResult commit(Node& at, Command command) { return world_.run(at->commit(soon(), std::move(command))).value(); }
   Context soon(Duration allowed = 10s) {

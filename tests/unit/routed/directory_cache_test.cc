@@ -131,19 +131,31 @@ TEST_CASE("concurrent reads of the directory are linearizable while it changes")
   }
 }
 
-TEST_CASE("requests that wait at the same time share a check") {
+TEST_CASE("requests that wait at the same time share a check, unless the leader is distant") {
   DirectoryWorld w;
   w.create("a");
   w.create("b");
+  Duration distance{0};
+  w.groups.after_read = [&](ReadRequest) { return w.world.clock().sleep(distance); };
+  const auto questions_of_100_reads = [&w] {
+    const std::uint64_t before = w.groups.answered;
+    std::vector<task<Result<Bucket>>> reads;
+    reads.reserve(100);
+    for (int i = 0; i < 100; ++i) reads.push_back(w.gateway.metadata().bucket(Context(), i % 2 == 0 ? "a" : "b"));
+    const auto results = w.world.run(gather(std::move(reads)));
+    for (std::size_t i = 0; i < results.size(); ++i) CHECK(results[i].value().name() == (i % 2 == 0 ? "a" : "b"));
+    return w.groups.answered - before;
+  };
+  distance = std::chrono::microseconds(200);
   CHECK(w.world.run(w.gateway.metadata().buckets(Context())).value().size() == 2);
-  w.groups.slowest = milliseconds(10);
-  const std::uint64_t before = w.groups.answered;
-  std::vector<task<Result<Bucket>>> reads;
-  reads.reserve(100);
-  for (int i = 0; i < 100; ++i) reads.push_back(w.gateway.metadata().bucket(Context(), i % 2 == 0 ? "a" : "b"));
-  const auto results = w.world.run(gather(std::move(reads)));
-  for (std::size_t i = 0; i < results.size(); ++i) CHECK(results[i].value().name() == (i % 2 == 0 ? "a" : "b"));
-  CHECK(w.groups.answered - before == 6);  // four direct reads, the fifth's check, and one for all the others
+  CHECK(questions_of_100_reads() == 2);  // the check of the first, and one for all the others
+  distance = milliseconds(10);
+  CHECK(questions_of_100_reads() == 2);  // the leader may be only busy
+  for (int second = 0; second < 2; ++second) {
+    w.world.run_for(std::chrono::seconds(1));
+    questions_of_100_reads();
+  }
+  CHECK(questions_of_100_reads() == 4 * 10 + 2);
 }
 
 TEST_CASE("a request does not wait for the check of a background call") {
