@@ -20,7 +20,7 @@ from server import ROOT, Server, binary, clean_environment, free_port
 PEERS = {"minio": ("minio", minio_server.PACKAGES[0]), "seaweedfs": ("weed", "seaweedfs=4.18"),
          "garage": ("garage", "garage=2.2.0")}
 CLUSTER_ADDRESS = "192.0.2.1"  # of the namespace; distributed MinIO refuses loopback addresses
-CLUSTER_NODES, DRIVES_PER_NODE = 4, 3
+CLUSTER_NODES = 6  # with one drive each
 START_SECONDS = 120
 
 
@@ -50,6 +50,10 @@ class Contender:
     def s3(self):
         return S3(self.host, self.port, self.credentials, timeout=120, tls=unverified_tls() if self.chain else None)
 
+    def endpoints(self):
+        """One for each node."""
+        return [f"{self.scheme}://{self.host}:{self.port}"]
+
     def evict_page_cache(self):
         """Of this server's files. Pages that it has mapped stay, as do its own caches."""
         for folder, _, names in os.walk(self.directory):
@@ -62,8 +66,9 @@ class Contender:
         return sum(int(ticks) for fields in after_names for ticks in fields[11:13]) / os.sysconf("SC_CLK_TCK")
 
     def memory_mib(self, field):
+        """Of the largest process."""
         lines = [line.split() for pid in self.pids for line in Path(f"/proc/{pid}/status").read_text().splitlines()]
-        return sum(int(words[1]) for words in lines if words[0] == f"{field}:") / 1024
+        return max(int(words[1]) for words in lines if words[0] == f"{field}:") / 1024
 
 
 class GabionNode(Contender):
@@ -81,13 +86,19 @@ class GabionNode(Contender):
 
 class GabionCluster(Contender):
     def start(self):
-        self.cluster = Cluster(self.directory, CLUSTER_NODES, DRIVES_PER_NODE)
+        self.cluster = Cluster(self.directory, CLUSTER_NODES, 1)
         with mock.patch.dict(os.environ, GABION=str(self.program)):
             self.cluster.up()
             self.cluster.wait_jobs()
+            # Release 0.5.0 cannot give STANDARD a code that is wider than the first node.
+            self.cluster.admin("class", "set", "STANDARD_IA", "4+2", "--yes")
+            self.cluster.admin("class", "default", "STANDARD_IA", "--tenant", "default")
         client = self.cluster.s3("n1")
         self.host, self.port, self.credentials = client.host, client.port, client.credentials
         self.pids = [node["pid"] for node in self.cluster.nodes.values()]
+
+    def endpoints(self):
+        return [f"http://{client.host}:{client.port}" for client in map(self.cluster.s3, self.cluster.nodes)]
 
     def stop(self):
         self.cluster.down()
@@ -152,10 +163,11 @@ class MinioCluster(MinioNode):
     host = CLUSTER_ADDRESS
 
     def start(self):
-        ports = [self.port] + [free_port() for _ in range(CLUSTER_NODES - 1)]
-        self.environment["MINIO_ERASURE_SET_DRIVE_COUNT"] = "6"
-        drives = [f"http://{self.host}:{port}{self.directory}/{port}-{i}" for i in range(DRIVES_PER_NODE) for port in ports]
-        self.serve(ports, drives)
+        self.ports = [self.port] + [free_port() for _ in range(CLUSTER_NODES - 1)]
+        self.serve(self.ports, [f"{endpoint}{self.directory}/drive{i}" for i, endpoint in enumerate(self.endpoints())])
+
+    def endpoints(self):
+        return [f"http://{self.host}:{port}" for port in self.ports]
 
 
 class SeaweedFs(Peer):

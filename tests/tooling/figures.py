@@ -44,7 +44,7 @@ def body(root):
         return both_pages(root)
 
     page = run("v1")
-    check_equal((page.count("| v1 |"), page.count("Gabion 9.9.9"), "chatter" in page),
+    check_equal((page.count("| v1 |"), len(re.findall(r"Gabion 9\.9\.9 on \d+ .*cores", page)), "chatter" in page),
                 (len(scripts), len(scripts), False), "a run")
     check_equal(prose(page), prose(both_pages(SOURCE)), "the text outside the markers")
     check_equal([run("v2", "--try"), run(None, code=1), run("v2", "typo", code=2)], [page] * 3, "runs that must write nothing")
@@ -52,8 +52,6 @@ def body(root):
     check_equal((page.count("| v1 |"), page.count("| v2 |")), (1, len(scripts) - 1), "after a failure")
     page = run("v3", "threads")
     check_equal((page.count("| v3 |"), page.count("| v2 |")), (1, len(scripts) - 1), "after one section was repeated")
-    (root / PAGE).write_text((root / PAGE).read_text().replace("* Memory: ", "* Memory: 1"))
-    check_equal(re.findall(r"\| v\d \|", run("v4", "threads")), ["| v4 |"], "the figures after a change of the machine")
 
 
 if __name__ == "__main__":

@@ -16,7 +16,7 @@ class App;
 
 namespace gabion::bench {
 
-enum class Operation { put, get, mixed, list, multipart };
+enum class Operation { put, get, mixed, warp, list, multipart };
 enum class Signing { headers, unsigned_payload, presigned };
 
 struct BenchOptions {

@@ -18,10 +18,10 @@ std::string from_environment(const char* name) {
 
 Operation operation_named(const std::string& name) {
   for (const Operation operation :
-       {Operation::put, Operation::get, Operation::mixed, Operation::list, Operation::multipart}) {
+       {Operation::put, Operation::get, Operation::mixed, Operation::warp, Operation::list, Operation::multipart}) {
     if (name == to_string(operation)) return operation;
   }
-  throw CLI::ValidationError("--op", "'" + name + "' is not put, get, mixed, list or multipart");
+  throw CLI::ValidationError("--op", "'" + name + "' is not put, get, mixed, warp, list or multipart");
 }
 
 // A number of seconds, or one with its unit: 90, 200ms, 90s, 2m, 1h.
@@ -51,7 +51,7 @@ void add_load_options(CLI::App& command, BenchOptions& options) {
   command
       .add_option_function<std::string>(
           "--op", [&options](const std::string& name) { options.operation = operation_named(name); },
-          "put, get, mixed, list or multipart")
+          "put, get, mixed, list, multipart, or warp: 45% GET, 30% HEAD, 15% PUT and 10% DELETE")
       ->required();
   command.add_option("--size", options.size, "object size, e.g. 64MiB, or a range, e.g. 4KiB-8MiB")
       ->capture_default_str();
@@ -91,7 +91,7 @@ void add_run_options(CLI::App& command, BenchOptions& options) {
   duration("--warmup", options.warmup, "warm-up time before measuring [2s]");
   command.add_flag("--verify", options.verify, "verify that GET returns the data that was written");
   command.add_flag("!--no-prefill", options.prefill,
-                   "get, mixed, list: reuse the objects of an earlier run");
+                   "get, mixed, warp, list: reuse the objects of an earlier run");
   command
       .add_flag("--once", options.once,
                 "put, get, multipart: one operation on each of the --objects keys, in order; fails if any of them fails")

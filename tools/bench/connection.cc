@@ -107,11 +107,12 @@ task<Result<ResponseHead>> Connection::request(std::string head, std::span<const
   answered_ = false;
   auto sent = co_await send(head, body);
   // The server may answer and close before it has read all of the body; what it says is worth reading.
-  auto response = co_await read_head();
+  const bool has_body = !head.starts_with("HEAD ");
+  auto response = co_await read_head(has_body);
   if (response.has_error() && reused && !answered_) {
     CO_CHECK(co_await connect());
     CO_CHECK(co_await send(head, body));
-    response = co_await read_head();
+    response = co_await read_head(has_body);
   }
   if (response.has_error()) {
     close();
@@ -157,7 +158,7 @@ task<Result<void>> Connection::receive() {
   co_return Result<void>();
 }
 
-task<Result<ResponseHead>> Connection::read_head() {
+task<Result<ResponseHead>> Connection::read_head(bool has_body) {
   for (;;) {
     const std::string_view received = as_text(ByteView(buffer_).subspan(begin_, end_ - begin_));
     const std::size_t end = received.find("\r\n\r\n");
@@ -173,7 +174,7 @@ task<Result<ResponseHead>> Connection::read_head() {
     first_chunk_ = true;
     left_ = chunked_ ? 0 : head.length;
     body_done_ = false;
-    if (!chunked_ && (left_ == 0 || head.status == 204 || head.status == 304)) body_ended();
+    if (!has_body || (!chunked_ && (left_ == 0 || head.status == 204 || head.status == 304))) body_ended();
     co_return head;
   }
 }

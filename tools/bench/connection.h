@@ -49,7 +49,7 @@ class Connection {
  private:
   task<Result<void>> connect();
   task<Result<void>> send(std::string_view head, std::span<const asio::const_buffer> body);
-  task<Result<ResponseHead>> read_head();
+  task<Result<ResponseHead>> read_head(bool has_body);
   // Receives more into the buffer behind what is there; end_of_stream when the peer has closed.
   task<Result<void>> receive();
   task<Result<std::string>> read_line();

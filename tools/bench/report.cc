@@ -88,6 +88,8 @@ std::string_view to_string(Operation operation) {
       return "get";
     case Operation::mixed:
       return "mixed";
+    case Operation::warp:
+      return "warp";
     case Operation::list:
       return "list";
     case Operation::multipart:

@@ -298,7 +298,9 @@ int run_bench(const BenchOptions& options) {
   if (options.concurrency < 1 || options.threads < 1 || options.duration.count() < 1) {
     return usage("--concurrency, --threads and --duration must be more than 0");
   }
-  if (options.once && (options.objects == 0 || options.operation == Operation::mixed || options.operation == Operation::list)) {
+  const bool has_once = options.operation == Operation::put || options.operation == Operation::get ||
+                        options.operation == Operation::multipart;
+  if (options.once && (options.objects == 0 || !has_once)) {
     return usage("--once needs --op put, get or multipart, and --objects above 0");
   }
   if (options.part_size < 5 * MiB) return usage("--part-size must be at least 5MiB, as S3 requires");

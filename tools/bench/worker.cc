@@ -76,7 +76,7 @@ std::string Worker::head_of(const Call& call, std::uint64_t length, std::string_
   std::string query = presigned ? signer_.presign(to_sign, kPresignedSeconds, now) : call.query;
   std::string head = fmt::format("{} {}{}{} HTTP/1.1\r\nHost: {}\r\n", call.method, call.path,
                                  query.empty() ? "" : "?", query, host);
-  if (call.method != "GET") fmt::format_to(std::back_inserter(head), "Content-Length: {}\r\n", length);
+  if (call.method == "PUT" || call.method == "POST") fmt::format_to(std::back_inserter(head), "Content-Length: {}\r\n", length);
   if (!presigned) signer_.sign(head, to_sign, payload_hash, now);
   head += "\r\n";
   return head;
@@ -176,10 +176,32 @@ task<Result<Worker::Done>> Worker::perform(std::uint64_t object) {
   std::string key = key_of(object);
   if (operation == Operation::multipart) co_return co_await multipart(std::move(key));
   if (operation == Operation::put) co_return co_await put(std::move(key));
+  if (operation == Operation::warp) co_return co_await warp(std::move(key));
   if (operation == Operation::mixed && rng_.below(100) < shared_.options.put_percent) {
     co_return co_await put(std::move(key));
   }
   co_return co_await get(std::move(key));
+}
+
+// The proportions of `warp mixed`, MinIO's benchmark. Only keys that this worker has added are deleted, so every read finds its
+// object, also in a later run. A worker that has none puts one instead.
+task<Result<Worker::Done>> Worker::warp(std::string key) {
+  constexpr unsigned kGet = 45, kHead = 30, kPut = 15;
+  const std::uint64_t percent = rng_.below(100);
+  if (percent < kGet) return get(std::move(key));
+  if (percent < kGet + kHead) return without_body("HEAD", std::move(key));
+  if (percent < kGet + kHead + kPut || added_.empty()) {
+    return put(added_.emplace_back(fmt::format("{}-{:016x}", key, rng_.next())));
+  }
+  std::string oldest = std::move(added_.front());
+  added_.pop_front();
+  return without_body("DELETE", std::move(oldest));
+}
+
+task<Result<Worker::Done>> Worker::without_body(const char* method, std::string key) {
+  Call request{.method = method, .path = path_of(key), .query = ""};
+  CO_CHECK(co_await call_for_text(std::move(request), nullptr));
+  co_return Done{.operation = method, .bytes = 0, .keys = 0};
 }
 
 task<Result<Worker::Done>> Worker::put(std::string key) {

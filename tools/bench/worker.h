@@ -4,6 +4,7 @@
 #pragma once
 
 #include <atomic>
+#include <deque>
 #include <string>
 
 #include "tools/bench/connection.h"
@@ -70,6 +71,8 @@ class Worker {
 
   std::uint64_t choose_object();
   task<Result<Done>> perform(std::uint64_t object);
+  task<Result<Done>> warp(std::string key);
+  task<Result<Done>> without_body(const char* method, std::string key);
   task<Result<Done>> put(std::string key);
   task<Result<Done>> get(std::string key);
   task<Result<Done>> list();
@@ -83,6 +86,7 @@ class Worker {
   Digest sha256_;
   SeededRng rng_;
   std::string list_token_;
+  std::deque<std::string> added_;  // the keys that warp() has put and not deleted, the oldest first
 };
 
 }  // namespace gabion::bench

@@ -12,8 +12,9 @@ What each server is asked to do:
   minio      six drives, 4+2, not encrypted, its default syncing
   seaweedfs  one copy, not encrypted, not synced
   garage     one copy, not encrypted, not compressed, metadata and data synced
-In the cells of four nodes, Gabion and MinIO have three drives on each and code 4+2, and all requests go to the first node. Gabion
+In the cells of six nodes, Gabion and MinIO have one drive on each and code 4+2, and the connections are spread over all nodes. Gabion
 authenticates the traffic between its nodes; MinIO runs without TLS.
+The mixed cells have the proportions, object size and connections of `warp mixed`; see `gabion bench --op warp`.
 The cells that end in -sse compare like with like: over TLS, into a bucket whose default encryption is SSE-S3.
 
 Everything runs in a network namespace of its own, so no server can reach another machine. That needs root or user namespaces."""
@@ -59,7 +60,7 @@ class Cell(NamedTuple):
 
     @property
     def in_megabytes(self):
-        return self.size >= MIB
+        return self.size >= MIB and self.operation != "warp"
 
     @property
     def conditions(self):
@@ -70,8 +71,9 @@ class Cell(NamedTuple):
 
     @property
     def title(self):
-        size = f"{self.size // MIB} MiB" if self.in_megabytes else f"{self.size // KIB} KiB"
-        return ", ".join(["LIST 1,000 keys" if self.operation == "list" else f"{self.operation.upper()} {size}", *self.conditions])
+        size = f"{self.size // MIB} MiB" if self.size >= MIB else f"{self.size // KIB} KiB"
+        names = {"list": "LIST 1,000 keys", "warp": f"Mixed {size}"}
+        return ", ".join([names.get(self.operation, f"{self.operation.upper()} {size}"), *self.conditions])
 
 
 CELLS = {cell.name: cell for cell in (
@@ -96,8 +98,18 @@ CELLS = {cell.name: cell for cell in (
     Cell("get64m-tls", "get", 64 * MIB, 8, 8, tls=True),
     Cell("put64m-sse", "put", 64 * MIB, 8, 16, tls=True, sse=True),
     Cell("get64m-sse", "get", 64 * MIB, 8, 8, tls=True, sse=True),
-    Cell("put64m-4nodes", "put", 64 * MIB, 8, 16, nodes=4),
-    Cell("get64m-4nodes", "get", 64 * MIB, 8, 8, nodes=4),
+    Cell("put1k-6nodes", "put", KIB, 48, 200_000, nodes=6),
+    Cell("get1k-6nodes", "get", KIB, 48, 600, nodes=6),
+    Cell("put1k-1-6nodes", "put", KIB, 1, 200_000, nodes=6),
+    Cell("get1k-1-6nodes", "get", KIB, 1, 100, nodes=6),
+    Cell("put64k-6nodes", "put", 64 * KIB, 24, 20_000, nodes=6),
+    Cell("get64k-6nodes", "get", 64 * KIB, 24, 600, nodes=6),
+    Cell("put1m-6nodes", "put", MIB, 12, 2000, nodes=6),
+    Cell("get1m-6nodes", "get", MIB, 12, 120, nodes=6),
+    Cell("put64m-6nodes", "put", 64 * MIB, 6, 12, nodes=6),
+    Cell("get64m-6nodes", "get", 64 * MIB, 6, 6, nodes=6),
+    Cell("mixed", "warp", 10 * MIB, 20, 60),
+    Cell("mixed-6nodes", "warp", 10 * MIB, 20, 60, nodes=6),
 )}
 
 
@@ -120,7 +132,7 @@ def parse():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     servers = ["gabion", *peer_servers.PEERS]
     parser.add_argument("--cells", type=names_among(CELLS),
-                        help=f"of {', '.join(CELLS)}; default: the warm ones on one node without TLS")
+                        help=f"of {', '.join(CELLS)}; default: the warm ones of one operation, on one node without TLS")
     parser.add_argument("--servers", type=names_among(servers), default=servers, help=f"of {', '.join(servers)}; default: all")
     parser.add_argument("--baseline", type=Path, metavar="BINARY", help="a second Gabion to compare with")
     parser.add_argument("--generator", choices=("gabion", "wrk"), default="gabion",
@@ -132,10 +144,11 @@ def parse():
     parser.add_argument("--json", type=Path, metavar="FILE", help="for the figures of all rounds, with latencies and start times")
     options = parser.parse_args()
     with_wrk = options.generator == "wrk"
-    usual = [name for name, cell in CELLS.items() if not cell.conditions and not (with_wrk and cell.operation == "list")]
+    operations = ("put", "get") if with_wrk else ("put", "get", "list")
+    usual = [name for name, cell in CELLS.items() if not cell.conditions and cell.operation in operations]
     options.cells = [CELLS[name] for name in options.cells or usual]
-    if with_wrk and any(cell.operation == "list" or cell.cold for cell in options.cells):
-        parser.error("wrk has no cell 'list' and no cold cells")
+    if with_wrk and any(cell.operation not in operations or cell.cold or cell.nodes > 1 for cell in options.cells):
+        parser.error("wrk has only warm cells of PUT and GET on one node")
     if options.baseline and not os.access(options.baseline, os.X_OK):
         parser.error(f"{options.baseline} is not a program")
     return options
@@ -155,14 +168,15 @@ def measure_cell(server, generator, cell, seconds):
     os.sync()  # what an earlier cell left unwritten must not slow this one
     if cell.cold:
         server.evict_page_cache()
-    if cell.operation == "put" and cell.size > KIB:
+    if cell.operation in ("put", "warp") and cell.size > KIB:
         warm_memory(1024 * MIB)
     before = server.cpu_seconds()
     load = generator.run(server, cell, seconds)
     cpu = server.cpu_seconds() - before
     check(load.operations > 0 and cpu > 0, TOO_SHORT)
     unit = cell.size / 1e6 if cell.in_megabytes else 1
-    return {"per_second": load.per_second * unit, "per_cpu_second": load.operations * unit / cpu, "p99_ms": load.p99_ms}
+    return {"per_second": load.per_second * unit, "per_cpu_second": load.operations * unit / cpu,
+            **{f"p99_ms {operation}": p99 for operation, p99 in load.p99_ms.items()}}
 
 
 def take_turns(servers, generator, cell, options, results):
@@ -248,7 +262,11 @@ def report(cells, results):
         say_table([title, "Connections", *servers, *ratios],
                   [[cell.title + " (MB)" * cell.in_megabytes, cell.connections, *medians(cell.name, figure),
                     *(ratio_text(results, cell, figure, others) for others in ratios.values())] for cell in cells])
-    say_table(["Memory in MiB", *servers], [["Idle", *medians("server", "idle_mib")], ["Peak", *medians("server", "peak_mib")]])
+    if mixed := [cell for cell in cells if cell.operation == "warp"]:
+        say_table(["p99 in ms", *servers], [[f"{cell.title}: {operation}", *medians(cell.name, f"p99_ms {operation}")]
+                                            for cell in mixed for operation in ("GET", "HEAD", "PUT", "DELETE")])
+    say_table(["Memory of a node in MiB", *servers],
+              [["Idle", *medians("server", "idle_mib")], ["Peak", *medians("server", "peak_mib")]])
 
 
 def run_in_namespace(options):

@@ -24,7 +24,7 @@ TOO_SHORT = "no request was completed in time; raise --seconds"
 class Load(NamedTuple):
     operations: float  # all that the server worked on
     per_second: float
-    p99_ms: float
+    p99_ms: dict[str, float]  # by operation; the highest of all nodes
 
 
 def warm_memory(size):
@@ -46,6 +46,8 @@ def output_of(command, seconds, environment=None, has_result=lambda output: Fals
 
 class GabionBench:
     def prepare(self, server, cell):
+        if cell.operation == "warp":
+            cell = cell._replace(operation="get")
         if not cell.in_megabytes:
             self.bench(server, cell, WARM_UP_SECONDS)
             return
@@ -58,24 +60,36 @@ class GabionBench:
         is_put = cell.operation == "put"
         objects = max(cell.connections, 2 * seconds) if is_put and cell.size > LONG_PUT_BYTES else None
         once = cell.cold or objects is not None
-        figures = self.bench(server, cell, None if once else seconds, *([] if is_put else ["--no-prefill"]), objects=objects)
+        reports = self.bench(server, cell, None if once else seconds, *([] if is_put else ["--no-prefill"]), objects=objects)
+        figures = [(name, figure) for report in reports for name, figure in report.items()]
+        p99_ms = {}
+        for name, figure in figures:
+            p99_ms[name] = max(p99_ms.get(name, 0), figure["latency_ms"]["p99"])
         # Each connection completes one more request after the time is up.
-        return Load(figures["count"] + (0 if once else cell.connections), figures["operations_per_second"], figures["latency_ms"]["p99"])
+        return Load(sum(figure["count"] for _, figure in figures) + (0 if once else cell.connections),
+                    sum(figure["operations_per_second"] for _, figure in figures), p99_ms)
 
     def bench(self, server, cell, seconds, *more, objects=None):
-        """Without `seconds`, it makes one request for each object."""
-        command = [binary(), "bench", "--json", "--endpoint", f"{server.scheme}://{server.host}:{server.port}", "--bucket", cell.name,
-                   "--op", cell.operation, "--size", cell.size, "--concurrency", cell.connections,
-                   "--objects", objects or cell.objects, *more,
-                   *(["--warmup", 0, "--duration", seconds] if seconds else ["--once"])]
+        """Without `seconds`, it makes one request for each object. The nodes share the connections and the objects, and a single
+        connection goes to the last node. Returns the figures of each node, by operation."""
+        endpoints = server.endpoints()[-cell.connections:]
         environment = {"AWS_ACCESS_KEY_ID": server.credentials.access_key, "AWS_SECRET_ACCESS_KEY": server.credentials.secret_key}
         if server.chain:
             environment["SSL_CERT_FILE"] = str(server.chain)
-        result = json.loads(output_of(command, seconds or 0, environment, lambda output: output.startswith("{")))
-        check(result["error_count"] == 0, f"requests failed: {result['errors']}")
-        check(result["operations"], TOO_SHORT)
-        check(not result["unfinished"], "some requests were never answered")
-        return next(iter(result["operations"].values()))
+
+        def load_node(index):
+            connections, count = (len(range(index, total, len(endpoints))) for total in (cell.connections, objects or cell.objects))
+            bucket = f"{cell.name}-{index}" if index else cell.name
+            command = [binary(), "bench", "--json", "--endpoint", endpoints[index], "--bucket", bucket, "--op", cell.operation,
+                       "--size", cell.size, "--concurrency", connections, "--objects", count, *more,
+                       *(["--warmup", 0, "--duration", seconds] if seconds else ["--once"])]
+            result = json.loads(output_of(command, seconds or 0, environment, lambda output: output.startswith("{")))
+            check(result["error_count"] == 0, f"requests failed: {result['errors']}")
+            check(result["operations"], TOO_SHORT)
+            check(not result["unfinished"], "some requests were never answered")
+            return result["operations"]
+        with ThreadPoolExecutor(len(endpoints)) as pool:
+            return list(pool.map(load_node, range(len(endpoints))))
 
 
 class Wrk:
@@ -117,4 +131,4 @@ class Wrk:
         check(result["errors"] == 0, f"{result['errors']} requests failed")
         by_bytes = cell.operation == "get" and cell.in_megabytes
         operations = result["bytes"] / cell.size if by_bytes else result["requests"]
-        return Load(operations, operations / result["seconds"], result["p99_ms"])
+        return Load(operations, operations / result["seconds"], {cell.operation.upper(): result["p99_ms"]})

@@ -97,7 +97,8 @@ def transfer(node, disks, cell, slowdown):
     node.s3().create_bucket(cell.name)
     warm_memory(2 * cell.size * cell.objects + 128 * MIB)
     with disks.measured(slowdown) as cost:
-        figures = GabionBench().bench(node, cell, None, *(["--no-prefill"] if cell.operation == "get" else []))
+        [report] = GabionBench().bench(node, cell, None, *(["--no-prefill"] if cell.operation == "get" else []))
+    figures = report[cell.operation.upper()]
     return {"per_s": figures["operations_per_second"] * slowdown} | {name: total / cell.objects for name, total in cost.items()}
 
 

@@ -63,6 +63,9 @@ def body(directory):
         mixed = measured(server, "--op", "mixed", "--size", "20KiB", "--objects", "16", "--verify", "--put-percent", "50",
                          least=30)
         check_equal(set(mixed["operations"]), {"PUT", "GET"}, "operations of mixed")
+        for more in ([], ["--no-prefill"]):
+            warp = measured(server, "--op", "warp", "--size", "20KiB", "--objects", "16", "--prefix", "warp/", *more, least=200)
+            check_equal(set(warp["operations"]), {"GET", "HEAD", "PUT", "DELETE"}, "operations of warp")
         listed = measured(server, "--op", "list", "--objects", "40", "--size", "1", "--prefix", "list/")
         check(listed["operations"]["LIST"]["keys_per_second"] > 0, "keys are counted")
         measured(server, "--op", "multipart", "--size", "11MiB", "--part-size", "5MiB", "--objects", "2")
