@@ -84,7 +84,8 @@ void ShardFetch::start(const Source& source, const ShardRange& range) {
   const chunkserver::ShardKey key{request_.block.id, static_cast<std::uint8_t>(source.shard)};
   std::optional<Bytes> bytes;
   auto* store = view_->drives[source.drive].store;
-  if (!reads_.back()->prefetched) bytes = store->read_at_once(context_for(source.shard), key, range.begin, range.end - range.begin);
+  const Context ctx = context_for(source.shard);
+  if (!reads_.back()->prefetched) bytes = store->read_at_once(ctx, key, range.begin, range.end - range.begin);
   if (bytes) {
     end_read(*reads_.back(), std::move(*bytes));
   } else if (!spawn(executor_, core_.gate, "read shard", read_shard(shared_from_this(), reads_.size() - 1))) {
