@@ -11,8 +11,8 @@ import urllib.request
 from pathlib import Path
 
 from local_cluster.networks import ADMIN_PORT, CLUSTER_PORT, S3_PORT, Loopback, Namespaces, Proxies
-from local_cluster.processes import (PATIENCE, STOP_SECONDS, UNAVAILABLE, USAGE, Failed, alive, command_line, end, run,
-                                     signal_unless_gone, wait_until)
+from local_cluster.processes import (PATIENCE, STOP_SECONDS, UNAVAILABLE, USAGE, Failed, alive, command_line, end, has_ended,
+                                     run, signal_unless_gone, wait_until)
 
 CONFLICT = 6  # of gabion admin: it is so already
 READY_SECONDS = 60 * PATIENCE
@@ -153,7 +153,8 @@ class Cluster:
 
     def wait_ready(self, node, seconds=READY_SECONDS):
         def ready():
-            if not alive(node):
+            # Not alive(): the command line is empty for a moment when the archive's launcher becomes the server.
+            if has_ended(node["pid"]):
                 raise Failed(f"{node['name']} ended while starting:\n{log_tail(node)}")
             with contextlib.suppress(OSError):
                 opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))

@@ -47,10 +47,14 @@ def state_of(pid):
         return "gone"
 
 
+def has_ended(pid):
+    return state_of(pid) in ("Z", "X", "gone")
+
+
 def alive(node):
     """Whether this node's own process runs: the number could belong to another program by now."""
     pid = node.get("pid")
-    return bool(pid) and os.fsencode(node["config"]) in command_line(pid) and state_of(pid) not in ("Z", "X", "gone")
+    return bool(pid) and os.fsencode(node["config"]) in command_line(pid) and not has_ended(pid)
 
 
 def send(node, number):
