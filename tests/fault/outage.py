@@ -74,8 +74,9 @@ def main(directory):
     wait_status(first, lambda status: {"DATA_UNAVAILABLE", "NODE_DOWN", "DRIVE_DOWN"} <= codes(status), "the outage is reported")
     unreadable = [name for name in files if content_of(s3, name) is None]
     check(unreadable, "the outage has not affected any file")
-    errors = [s3.get("team", name, headers={"range": "bytes=0-0"}).body for name in unreadable]
-    check(any(b"are unavailable" in error for error in errors), f"the errors: {errors}")
+    single_bytes = (s3.get("team", unreadable[0], headers={"range": f"bytes={at}-{at}"}) for at in [*range(0, 400_000, 4096), 399_999])
+    error = next((answer.body for answer in single_bytes if not answer.ok), b"")
+    check(b"are unavailable" in error, f"the error for a missing piece: {error}")
 
     say("uploads and copies")
     for name in unreadable:
