@@ -56,18 +56,18 @@ class PartCutter {
   std::uint64_t left_ = 0;
 };
 
-class StoppingClient final : public Client {
+class AmendingClient final : public Client {
  public:
-  StoppingClient(std::shared_ptr<Client> inner, std::function<bool()> stopping)
-      : inner_(std::move(inner)), stopping_(std::move(stopping)) {}
+  AmendingClient(std::shared_ptr<Client> inner, std::function<void(Request&)> amend)
+      : inner_(std::move(inner)), amend_(std::move(amend)) {}
   task<Result<std::unique_ptr<Download>>> send(Request request) override {
-    request.stopping = stopping_;
+    amend_(request);
     return inner_->send(std::move(request));
   }
 
  private:
   const std::shared_ptr<Client> inner_;
-  const std::function<bool()> stopping_;
+  const std::function<void(Request&)> amend_;
 };
 
 task<Result<void>> add_md5(Request& request, const PutOptions& options, std::uint64_t offset) {
@@ -167,7 +167,13 @@ std::string_view Answer::header(const std::string& name) const {
 }
 
 std::shared_ptr<Client> with_stopping(std::shared_ptr<Client> client, std::function<bool()> stopping) {
-  return std::make_shared<StoppingClient>(std::move(client), std::move(stopping));
+  auto amend = [stopping = std::move(stopping)](Request& request) { request.stopping = stopping; };
+  return std::make_shared<AmendingClient>(std::move(client), std::move(amend));
+}
+
+std::shared_ptr<Client> with_on_sent(std::shared_ptr<Client> client, std::function<void(std::size_t)> on_sent) {
+  auto amend = [on_sent = std::move(on_sent)](Request& request) { request.on_sent = on_sent; };
+  return std::make_shared<AmendingClient>(std::move(client), std::move(amend));
 }
 
 ObjectInfo object_info(const Answer& answer) {

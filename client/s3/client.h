@@ -68,8 +68,9 @@ struct Request {
   Fields query;
   Fields headers;
   Body body;
-  bool signs_empty_body = false;   // as MinIO's admin API demands
-  std::function<bool()> stopping;  // polled from another thread; true ends the request with Errc::cancelled
+  bool signs_empty_body = false;             // as MinIO's admin API demands
+  std::function<bool()> stopping;            // polled from another thread; true ends the request with Errc::cancelled
+  std::function<void(std::size_t)> on_sent;  // called on another thread with the number of bytes of the body that have left
 };
 
 // PutObjectRetention. `mode` is GOVERNANCE or COMPLIANCE.
@@ -182,6 +183,8 @@ class Client {
 
 // The same server, but every request has this Request::stopping, so that a service need not wait for a stalled one.
 std::shared_ptr<Client> with_stopping(std::shared_ptr<Client> client, std::function<bool()> stopping);
+// Likewise for Request::on_sent.
+std::shared_ptr<Client> with_on_sent(std::shared_ptr<Client> client, std::function<void(std::size_t)> on_sent);
 
 // What the headers of an answer say about its object. `size` is the Content-Length.
 ObjectInfo object_info(const Answer& answer);

@@ -163,6 +163,7 @@ curl::Request HttpClient::sign(const Request& request, const std::string& region
   out.method = request.method;
   out.url = scheme_ + host + path + (query.empty() ? "" : "?") + query;
   out.stopping = request.stopping;
+  out.on_sent = request.on_sent;
   out.headers.push_back({"Host", host});
 
   std::string lines;

@@ -250,6 +250,7 @@ std::size_t Transfer::give_body(MutableBytes room) {
     return CURL_READFUNC_PAUSE;
   }
   sent_ += size;
+  if (size != 0 && request_.on_sent) request_.on_sent(size);
   pipe_->changed.set();
   return size;
 }

@@ -56,6 +56,8 @@ struct Request {
   unsigned redirects = 0;
   // Polled from another thread, about 20 times a second, until the response is read or destroyed.
   std::function<bool()> stopping;
+  // Gets the number of bytes of `source` each time that some are sent. Called on another thread, and must not block.
+  std::function<void(std::size_t)> on_sent;
 };
 
 struct Response {

@@ -112,9 +112,7 @@ objects::Summary Request::summary() const {
   out.api = "disk";
   if (route) {
     out.operation = route->operation;
-    out.kind = route->method == "GET"      ? usage::RequestKind::read
-               : route->method == "DELETE" ? usage::RequestKind::erase
-                                           : usage::RequestKind::write;
+    out.kind = metered_kind(*route);
   }
   out.bucket = disk;
   out.key = subject;

@@ -77,4 +77,11 @@ constexpr Route kRoutes[] = {
 
 std::span<const Route> all_routes() { return kRoutes; }
 
+// Listings cost what writes do, as in S3. The change feed is a read, because every idle sync client polls it.
+usage::RequestKind metered_kind(const Route& route) {
+  if (route.method == "DELETE") return usage::RequestKind::erase;
+  const bool lists = (route.operation.starts_with("List") && route.run != list_changes) || route.run == search_names;
+  return route.method == "GET" && !lists ? usage::RequestKind::read : usage::RequestKind::write;
+}
+
 }  // namespace gabion::gateway::disk

@@ -66,6 +66,7 @@ struct Route {
 };
 
 std::span<const Route> all_routes();
+usage::RequestKind metered_kind(const Route& route);
 
 // reading.cc
 Route::Handler get_node, list_children, list_nodes, list_changes, get_restore_point, search_names, list_history;

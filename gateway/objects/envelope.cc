@@ -47,6 +47,15 @@ Outcome<> HttpCall::refuse_s3_protection_headers() const {
   return {};
 }
 
+void HttpCall::meter_sent_bytes() {
+  if (meter_ == nullptr) return;
+  Completion so_far;
+  so_far.status = slow_->status();
+  so_far.bytes_out = slow_->bytes_out() - metered_bytes_;
+  metered_bytes_ += so_far.bytes_out;
+  count_charged(*meter_, *this, Summary(), so_far);
+}
+
 Envelope::Envelope(const Layer& layer, http::Exchange& connection)
     : backend_(*layer.backend_),
       start_(backend_.clock.now()),
@@ -61,6 +70,7 @@ Envelope::Envelope(const Layer& layer, http::Exchange& connection)
 void Envelope::attach(HttpCall& call) {
   call_ = &call;
   call.slow_ = &slow_;
+  call.meter_ = backend_.companions.meter;
   call.received = call.state.rights_read = start_;
   call.version_ids = backend_.options.version_ids;
   call.state.permit = &permit_;
@@ -77,8 +87,10 @@ task<Duration> Envelope::finish(const Outcome<>& result) {
   Summary summary = call_->summary();
   summary.claimed_key = s3::loggable_access_key(std::move(summary.claimed_key), &backend_.credentials);
   const Completion completion{slow_.status(), result ? std::string_view() : result.error().code->name, slow_.bytes_in(),
-                              slow_.bytes_out()};
-  const bool charged = companions.meter != nullptr && count_charged(*companions.meter, *call_, summary, completion);
+                              slow_.bytes_out(), call_->sent_error_document};
+  Completion unmetered = completion;
+  unmetered.bytes_out -= call_->metered_bytes_;
+  const bool charged = companions.meter != nullptr && count_charged(*companions.meter, *call_, summary, unmetered);
   if (held_) {
     permit_.rest();
     // A server that fails, or sheds load, says so at once.

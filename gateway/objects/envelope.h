@@ -42,15 +42,20 @@ class HttpCall : public Call {
   task<void> hold_refusal(Clock& clock) const;
   // For the dialects other than S3: a write that asks for encryption or a lock with S3's headers must not succeed without it.
   Outcome<> refuse_s3_protection_headers() const;
+  // Meters the bytes of the response so far, for one that may last for months. Envelope::finish() meters the rest.
+  void meter_sent_bytes();
 
   http::Exchange& exchange;
   const http::RequestHead& head;
   // How keep_alive() begins the response before its outcome is known. The dialect then still answers with respond().
   const EarlyResponse* early = nullptr;
+  bool sent_error_document = false;  // a website's, which is metered whatever the status
 
  private:
   friend class Envelope;
   SlowExchange* slow_ = nullptr;
+  usage::Meter* meter_ = nullptr;
+  std::uint64_t metered_bytes_ = 0;
 };
 
 class Envelope {

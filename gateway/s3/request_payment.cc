@@ -19,6 +19,13 @@ void set_payer_header(Request& request) {
   if (requester_pays(request, request.bucket.record)) request.exchange.set_header("x-amz-request-charged", "requester");
 }
 
+void set_payer_header_of_source(Request& request) {
+  const auto& source = request.state.copied_from;
+  if (source && requester_pays(request, source->bucket) && !requester_pays(request, request.bucket.record)) {
+    request.exchange.set_header("x-amz-request-charged", "requester");
+  }
+}
+
 task<S3Result<>> get_bucket_request_payment(const Service&, Request& request) {
   XmlWriter xml(kRoot);
   const bool is_set = document_revision(request.bucket.record, metadata::DOCUMENT_REQUEST_PAYMENT) != 0;

@@ -297,7 +297,7 @@ class Notifier::Delivery final : public Follower::Sink {
     const bool one_each =
         notifier_.options_.publish || std::ranges::any_of(subscription_.wanted, &Notification::has_minio_region);
     if (one_each) CO_CHECK(co_await notifier_.publish(ctx_, bucket_, subscription_, std::move(entries)));
-    else CO_CHECK(co_await notifier_.send(subscription_, std::move(entries)));
+    else CO_CHECK(co_await notifier_.send(bucket_, subscription_, std::move(entries)));
     co_return true;
   }
   void expired(metadata::GroupId group, std::uint64_t cursor, std::uint64_t trimmed) override {
@@ -353,7 +353,7 @@ task<Result<void>> Notifier::tell(Context ctx, metadata::BucketId bucket, Subscr
 task<Result<void>> Notifier::send_tests(Context ctx, metadata::BucketId bucket, const Subscription& subscription, Told& told) {
   for (const Notification& notification : subscription.wanted) {
     if (!notification.has_test() || notification.since_us() <= told.tested_us()) continue;
-    const auto sent = co_await options_.send(test_message(subscription.source, notification));
+    const auto sent = co_await to_webhook(bucket, subscription.source, test_message(subscription.source, notification));
     if (sent) messages_.add();
     else LOG(warn, "events", "cannot deliver a test event",
              field("target", options_.target), field("error", sent.error().message));
@@ -364,7 +364,8 @@ task<Result<void>> Notifier::send_tests(Context ctx, metadata::BucketId bucket, 
 }
 
 // The wanted entries of one page, in as few messages as the target takes.
-task<Result<void>> Notifier::send(Subscription& subscription, std::vector<metadata::JournalEntry> entries) {
+task<Result<void>> Notifier::send(metadata::BucketId bucket, Subscription& subscription,
+                                  std::vector<metadata::JournalEntry> entries) {
   Progress& progress = subscription.progress;
   for (std::size_t count = options_.records_max; progress.taken < entries.size();) {
     if (stopping()) co_return Error(Errc::cancelled, "the node is stopping");
@@ -377,7 +378,7 @@ task<Result<void>> Notifier::send(Subscription& subscription, std::vector<metada
       count /= 2;
       continue;
     }
-    const auto sent = co_await options_.send(std::move(message));
+    const auto sent = co_await to_webhook(bucket, subscription.source, std::move(message));
     if (sent) {
       messages_.add();
       progress.taken += count;
@@ -404,8 +405,8 @@ task<Result<void>> Notifier::publish(Context ctx, metadata::BucketId bucket, Sub
     const std::size_t count = progress.singly || !options_.publish ? 1 : distinct_keys(rest);
     auto messages = co_await broker_messages(ctx, metadata_, bucket, subscription.source, subscription.wanted, rest.first(count));
     if (!messages) co_return back_off(subscription, messages.error());
-    auto sending = options_.publish ? options_.publish(*std::move(messages))
-                                    : send_one(subscription, rest.front(), std::move(messages->front().body));
+    auto sending = options_.publish ? to_broker(bucket, subscription.source, *std::move(messages))
+                                    : send_one(bucket, subscription, rest.front(), std::move(messages->front().body));
     if (const auto sent = co_await std::move(sending); !sent) {
       progress.singly = true;  // or each retry would repeat the neighbours of a rejected message
       if (sent.error().code == Errc::too_large && count > 1) continue;
@@ -419,11 +420,35 @@ task<Result<void>> Notifier::publish(Context ctx, metadata::BucketId bucket, Sub
 }
 
 // To a webhook, in the format of the subscription that wants the entry.
-task<Result<void>> Notifier::send_one(const Subscription& subscription, const metadata::JournalEntry& entry,
-                                      std::string minio_message) {
+task<Result<void>> Notifier::send_one(metadata::BucketId bucket, const Subscription& subscription,
+                                      const metadata::JournalEntry& entry, std::string minio_message) {
   const auto first = std::ranges::find_if(subscription.wanted, [&](const Notification& one) { return is_wanted(one, entry); });
-  return options_.send(first->has_minio_region() ? std::move(minio_message)
-                                                 : event_message(subscription.source, {*first}, {entry}));
+  const EventSource& source = subscription.source;
+  std::string message = first->has_minio_region() ? std::move(minio_message) : event_message(source, {*first}, {entry});
+  return to_webhook(bucket, source, std::move(message));
+}
+
+task<Result<void>> Notifier::to_webhook(metadata::BucketId bucket, const EventSource& source, std::string message) {
+  const std::size_t bytes = message.size();
+  CO_CHECK(co_await options_.send(std::move(message)));
+  meter_bytes(bucket, source, bytes);
+  co_return Result<void>();
+}
+
+task<Result<void>> Notifier::to_broker(metadata::BucketId bucket, const EventSource& source,
+                                       std::vector<brokers::Message> messages) {
+  std::size_t bytes = 0;
+  for (const brokers::Message& message : messages) bytes += message.body.size();
+  CO_CHECK(co_await options_.publish(std::move(messages)));
+  meter_bytes(bucket, source, bytes);
+  co_return Result<void>();
+}
+
+// The operator runs the targets, so failed attempts cost the tenant nothing.
+void Notifier::meter_bytes(metadata::BucketId bucket, const EventSource& source, std::uint64_t bytes) const {
+  if (options_.meter == nullptr) return;
+  const std::string name = fmt::format("{}:{}", source.owner, source.bucket);
+  options_.meter->count({.tenant = source.owner, .bucket = bucket, .name = name, .bytes_out = bytes});
 }
 
 Error Notifier::back_off(Subscription& subscription, Error error) {

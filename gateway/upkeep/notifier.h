@@ -18,6 +18,7 @@
 #include "gateway/upkeep/claims.h"
 #include "gateway/upkeep/events.h"
 #include "gateway/upkeep/follower.h"
+#include "gateway/usage/meter.h"
 
 namespace gabion::gateway::upkeep {
 
@@ -29,6 +30,7 @@ class Notifier final : public Periodic {
     std::vector<std::string> tenants;  // that may use it; none: all
     std::string region;
     OpaqueIds version_ids = {};
+    usage::Meter* meter = nullptr;  // counts the messages that the target has taken as traffic of their bucket
     // Gives the target a message. Without an error it has it. too_large: it may take a smaller one. invalid: it refuses this
     // one, and may take those of other buckets.
     std::function<task<Result<void>>(std::string)> send;
@@ -78,10 +80,14 @@ class Notifier final : public Periodic {
   task<Result<void>> forget_others(Context ctx);
   task<Result<void>> tell(Context ctx, metadata::BucketId bucket, Subscription& subscription);
   task<Result<void>> send_tests(Context ctx, metadata::BucketId bucket, const Subscription& subscription, Told& told);
-  task<Result<void>> send(Subscription& subscription, std::vector<metadata::JournalEntry> entries);
+  task<Result<void>> send(metadata::BucketId bucket, Subscription& subscription, std::vector<metadata::JournalEntry> entries);
   task<Result<void>> publish(Context ctx, metadata::BucketId bucket, Subscription& subscription,
                              std::vector<metadata::JournalEntry> entries);
-  task<Result<void>> send_one(const Subscription& subscription, const metadata::JournalEntry& entry, std::string minio_message);
+  task<Result<void>> send_one(metadata::BucketId bucket, const Subscription& subscription, const metadata::JournalEntry& entry,
+                              std::string minio_message);
+  task<Result<void>> to_webhook(metadata::BucketId bucket, const EventSource& source, std::string message);
+  task<Result<void>> to_broker(metadata::BucketId bucket, const EventSource& source, std::vector<brokers::Message> messages);
+  void meter_bytes(metadata::BucketId bucket, const EventSource& source, std::uint64_t bytes) const;
   Error back_off(Subscription& subscription, Error error);
   task<Result<void>> store_status(Context ctx);
 

@@ -8,12 +8,12 @@ namespace {
 
 using usage::RequestKind;
 
-// Clients send PROPFIND where S3 clients send HEAD, so it costs what reads do.
+// Listings cost what writes do, as in S3.
 constexpr Method kMethods[] = {
     {"OPTIONS", RequestKind::free, false, &options},
     {"GET", RequestKind::read, false, &get},
     {"HEAD", RequestKind::read, false, &get},
-    {"PROPFIND", RequestKind::read, false, &propfind},
+    {"PROPFIND", RequestKind::write, false, &propfind},
     {"PROPPATCH", RequestKind::write, true, &proppatch},
     {"PUT", RequestKind::write, true, &put},
     {"MKCOL", RequestKind::write, true, &make_collection},

@@ -30,7 +30,8 @@ objects::Summary Request::summary() const {
   out.api = "webdav";
   if (method) {
     out.operation = method->name;
-    out.kind = method->kind;
+    const bool is_like_head = head.method == "PROPFIND" && head.get("depth") == "0";
+    out.kind = is_like_head ? usage::RequestKind::read : method->kind;
   }
   out.bucket = location.disk;
   out.key = location.path;

@@ -358,7 +358,11 @@ task<Result<std::shared_ptr<s3client::Client>>> Replicator::connect(Running& run
     running.place_check_due = clock.now() + (running.place_check ? kPlaceCheckInterval : kFailedPlaceCheckInterval);
   }
   CO_CHECK(running.place_check);
-  co_return client;
+  // The place check is the cluster's own traffic. All that follows is the tenant's, also if the target then rejects it.
+  const auto meter_bytes = [&meter = needs_.meter, &bucket = running.wanted.bucket](std::size_t bytes) {
+    meter.count({.tenant = bucket.owner(), .bucket = bucket.id(), .name = bucket.name(), .bytes_out = bytes});
+  };
+  co_return s3client::with_on_sent(std::move(client), meter_bytes);
 }
 
 }  // namespace gabion::replication

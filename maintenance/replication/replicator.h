@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 
+#include "gateway/usage/meter.h"
 #include "maintenance/jobs/runner.h"
 #include "maintenance/remotes/remotes.h"
 #include "maintenance/replication/bucket_source.h"
@@ -19,6 +20,7 @@ class Replicator {
     Cluster cluster;
     remotes::Remotes& remotes;
     MetricsRegistry& registry;
+    gateway::usage::Meter& meter;
     OpaqueIds ids;
     std::uint32_t node = 0;
     std::function<bool()> level_reached;

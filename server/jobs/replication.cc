@@ -52,6 +52,7 @@ remotes::Remotes& add_replication(Storage& storage, Services& services, const ga
       {storage.metadata(), storage.data(), layer, storage.tenancy().directory(), storage.blocks().core().pace, storage.clock()},
       remotes,
       storage.registry(),
+      storage.tenancy().meter(),
       storage.version_ids(),
       node,
       [&storage] { return storage.level() >= metadata::kLevelImports; }});

@@ -14,7 +14,8 @@ constexpr Duration kWebhookTimeout = std::chrono::seconds(10);
 }  // namespace
 
 Result<std::unique_ptr<NodeEvents>> NodeEvents::open(const Config& config, NodeId self, const OpaqueIds& version_ids,
-                                                     metadata::Metadata& metadata, Clock& clock, MetricsRegistry& registry) {
+                                                     metadata::Metadata& metadata, Clock& clock, MetricsRegistry& registry,
+                                                     gateway::usage::Meter& meter) {
   std::unique_ptr<NodeEvents> out(new NodeEvents);
   TRY(auto targets, event_targets(config));
   std::vector<std::string> names;
@@ -38,6 +39,7 @@ Result<std::unique_ptr<NodeEvents>> NodeEvents::open(const Config& config, NodeI
     options.records_max = config.events_records_per_message;
     options.region = config.region;
     options.version_ids = version_ids;
+    options.meter = &meter;
     if (target.broker) {
       if (const auto usable = gateway::brokers::check_target(*target.broker); !usable) {
         return usable.error().within(fmt::format("events.targets: {}", target.name)).as(Errc::invalid);

@@ -22,7 +22,8 @@ class NodeEvents {
  public:
   // Blocks.
   static Result<std::unique_ptr<NodeEvents>> open(const Config& config, NodeId self, const OpaqueIds& version_ids,
-                                                  metadata::Metadata& metadata, Clock& clock, MetricsRegistry& registry);
+                                                  metadata::Metadata& metadata, Clock& clock, MetricsRegistry& registry,
+                                                  gateway::usage::Meter& meter);
   void add_to(Services& services);
   AdminPart& health() { return *health_; }
 

@@ -5,6 +5,7 @@ namespace {
 
 constexpr int kForbidden = 403;
 constexpr int kUnauthorized = 401;
+constexpr int kTooManyRequests = 429;
 constexpr int kServerError = 500;
 
 // All but the outcome.
@@ -48,6 +49,18 @@ void for_each_event(const Call& call, const Summary& summary, const Completion& 
   sink(event);
 }
 
+// Each dialect has its own status for SlowDown. A download that fails after its status was sent still counts.
+bool is_throttled(const Completion& completion) {
+  return completion.status == kTooManyRequests || (completion.status >= 400 && completion.error == s3::kSlowDown.name);
+}
+
+// A bucket's setting alone binds nobody: it may have been made while the call ran.
+bool is_paid_by_requester(const Call& call) {
+  const metadata::Bucket& bucket = call.bucket.record;
+  if (!call.identity || !call.agrees_to_pay || is_own(call, bucket)) return false;
+  return requester_pays(call, bucket) || (call.state.copied_from && requester_pays(call, call.state.copied_from->bucket));
+}
+
 }  // namespace
 
 bool changes_something(const Call& call) {
@@ -68,9 +81,9 @@ void audit_call(audit::Trail& trail, const Call& call, const Summary& summary, c
 bool count_charged(usage::Meter& meter, const Call& call, const Summary& summary, const Completion& completion) {
   const metadata::Bucket& bucket = call.bucket.record;
   const bool is_refused = completion.status == kForbidden || completion.status == kUnauthorized;
-  if (is_refused && !is_own(call, bucket)) return false;
+  if (is_throttled(completion) || (is_refused && !is_own(call, bucket) && !completion.sent_error_document)) return false;
   usage::CountedRequest counted;
-  if (bucket.id() != 0) {
+  if (bucket.id() != 0 && !is_paid_by_requester(call)) {
     counted.tenant = bucket.owner();
     counted.bucket = bucket.id();
     counted.name = bucket.name();

@@ -14,6 +14,7 @@ struct Completion {
   int status = 0;
   std::string_view error;  // the name of its code
   std::uint64_t bytes_in = 0, bytes_out = 0;
+  bool sent_error_document = false;  // the body is an object of the bucket, although the status is an error
 };
 
 bool changes_something(const Call& call);
@@ -27,9 +28,10 @@ inline Failure not_audited() {
 std::vector<audit::Event> audit_events(const Call& call, const Summary& summary, const Completion& completion);
 void audit_call(audit::Trail& trail, const Call& call, const Summary& summary, const Completion& completion);
 
-// The owner of the bucket pays, or the caller's tenant if there is no bucket. A refusal is charged only in a bucket of the
-// caller's tenant, or its bill would reveal the buckets of others. A server error is free, but its bytes count. False: nobody
-// pays. Source: https://docs.aws.amazon.com/AmazonS3/latest/userguide/ErrorCodeBilling.html
+// The owner of the bucket pays. The caller's tenant pays if there is no bucket, or under Requester Pays. A refusal is charged
+// only in a bucket of the caller's tenant, or its bill would reveal the buckets of others. A throttled call is free. So is a
+// server error, but its bytes count. False: nobody pays.
+// Source: https://docs.aws.amazon.com/AmazonS3/latest/userguide/ErrorCodeBilling.html
 bool count_charged(usage::Meter& meter, const Call& call, const Summary& summary, const Completion& completion);
 
 }  // namespace gabion::gateway::objects

@@ -91,6 +91,7 @@ task<S3Result<>> listen_bucket_notification(const Service& service, Request& req
     if (!allowed) break;
     if (lines.empty()) lines = kPing;
     sent = co_await request.exchange.write(Bytes::unowned(as_bytes(lines)));
+    request.meter_sent_bytes();
     last_sent = service.clock.now();
   }
   if (sent) co_await request.exchange.end_chunked();

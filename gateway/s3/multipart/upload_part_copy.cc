@@ -9,6 +9,7 @@
 #include "gateway/s3/object_headers.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/range.h"
+#include "gateway/s3/request_payment.h"
 #include "gateway/s3/respond.h"
 
 namespace gabion::gateway::s3 {
@@ -42,6 +43,7 @@ task<S3Result<>> upload_part_copy(const Service& service, Request& request) {
   };
   CO_TRY(const objects::StoredPart copied, co_await service.uploads.copy_part(request, upload, source, select, options));
   set_encryption_headers(request, copied.encryption);
+  set_payer_header_of_source(request);
   co_return co_await respond_xml(request, to_xml(copied.part, service.clock.wall()));
 }
 

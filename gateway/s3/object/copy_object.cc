@@ -8,6 +8,7 @@
 #include "gateway/s3/object_headers.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/owner.h"
+#include "gateway/s3/request_payment.h"
 #include "gateway/s3/respond.h"
 #include "gateway/s3/versions.h"
 #include "gateway/s3/write_headers.h"
@@ -95,6 +96,7 @@ task<S3Result<>> copy_object(const Service& service, Request& request) {
 
   set_version_headers(request, copied.version);
   set_encryption_headers(request, copied.encryption);
+  set_payer_header_of_source(request);
   if (has_lifecycle(request)) co_await tell_expiration(service, request, copied.version);
   co_return co_await respond_xml(request, to_xml(copied.version));
 }

@@ -37,6 +37,7 @@ class NotifierWorld {
     options.target = "hook";
     options.region = "here";
     options.records_max = records_max;
+    options.meter = &meter;
     if (broker) options.publish = [this](auto batch) { return confirm(std::move(batch)); };
     else options.send = [this](std::string message) { return take(std::move(message)); };
     notifiers_[node] = std::make_unique<Notifier>(metadata, world.clock(), std::move(options));
@@ -98,6 +99,8 @@ class NotifierWorld {
 
   sim::SimWorld world{3};
   MemoryMetadata metadata{world.clock()};
+  gateway::usage::Meter meter;
+  std::size_t confirmed_bytes = 0;  // by a broker
   metadata::BucketId bucket = 0;
   bool tests = false;  // notifications begin with one, which is heard as "? " and refused
   bool away = false;
@@ -118,6 +121,7 @@ class NotifierWorld {
       if (rejects(event)) outcome = Error(Errc::unavailable, "rejected");
       else heard += event + " ";
     }
+    for (const auto& message : batch) confirmed_bytes += outcome ? message.body.size() : 0;
     co_return outcome;
   }
   task<Result<void>> take(std::string message) {
@@ -361,6 +365,22 @@ TEST_CASE("a message that a broker rejects is not overtaken within its key, and 
   for (const char* key : {"d", "e", "f"}) world.put(key);
   world.world.run_for(seconds(5));
   CHECK(world.messages == 1);
+}
+
+TEST_CASE("what a broker has confirmed is traffic of its bucket, and what it has rejected is free") {
+  NotifierWorld world;
+  world.broker = true;
+  world.rejects = [](const std::string& event) { return event == "+b"; };
+  world.notify({"s3:ObjectCreated:*"});
+  for (const char* key : {"a", "b"}) world.put(key);
+  world.start(1);
+  world.world.run_for(seconds(600));
+  const auto tallies = world.meter.read("node");
+  REQUIRE(tallies.size() == 1);
+  const auto& traffic = tallies.front().content.buckets(0);
+  CHECK(traffic.tenant() == "acme");
+  CHECK(traffic.bucket() == world.bucket);
+  CHECK(traffic.bytes_out() == world.confirmed_bytes);
 }
 
 TEST_CASE("a subscription that was removed does not come back when its bucket is deleted") {
