@@ -1,11 +1,12 @@
 // Feed is the state of a disk on the server: its listing and its change feed. Calls block and belong to the engine's thread.
 //
 // Errc::denied is a revoked key or a lost membership, Errc::not_found a disk that is gone, and Errc::unavailable a server that
-// cannot be reached. Every message is a sentence for the user.
+// cannot be reached or has suspended the account. Every message is a sentence for the user.
 #pragma once
 
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "client/sync/node.h"
@@ -13,6 +14,9 @@
 #include "common/result.h"
 
 namespace gabion::sync {
+
+// The reason of an error while the operator has suspended the account.
+inline constexpr std::string_view kSuspendedAccount = "AccountProblem";
 
 struct ListingPage {
   std::vector<RemoteNode> nodes;           // in any order; without the root
@@ -71,6 +75,8 @@ class Feed {
   virtual Result<> keep_folder(const std::string& id) = 0;
   // Whether the server has last said that the user may change nothing. Does not block.
   virtual bool is_read_only() const = 0;
+  // Likewise, that the account may delete and move but not store. Unlike a reader's changes, its uploads wait.
+  virtual bool is_account_read_only() const { return false; }
   // An id for a new node.
   virtual std::string new_id() = 0;
 };

@@ -26,6 +26,11 @@ json::object located_json(const Request& request, const metadata::NodeState& sta
 
 void state_access(const Service& service, Request& request) {
   request.exchange.set_header("x-gabion-access", service.layer.disks.is_read_only(request) ? "read" : "write");
+  // Only the tenant's own users are told.
+  const std::string& owner = request.bucket.record.owner();
+  if (request.identity && request.identity->tenant == owner && service.accounts.directory.traits(owner).read_only) {
+    request.exchange.set_header("x-gabion-account", "read-only");
+  }
 }
 
 }  // namespace

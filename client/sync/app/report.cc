@@ -9,6 +9,7 @@
 
 #include "client/sync/app/control.h"
 #include "client/sync/app/terminal.h"
+#include "client/sync/feed.h"
 #include "client/sync/names.h"
 #include "client/sync/platform/system.h"
 #include "common/text.h"
@@ -95,6 +96,9 @@ std::string message_of(const Status& status, State state) {
 
 json::array warnings_of(const FolderSettings& folder, const Report& report) {
   json::array warnings;
+  if (report.status.is_account_read_only) {
+    warnings.emplace_back("The account is read-only: uploads wait, and downloads go on. Contact the operator of the service.");
+  }
   if (folder.is_on_demand() ? report.usage.has_left_out : path_exists(join_path(folder.path, kLeftOutFolder))) {
     warnings.emplace_back(
         fmt::format("The disk was restored to an earlier time. This computer's later versions are in {}. "
@@ -193,6 +197,8 @@ json::object folder_json(const FolderSettings& folder, const Report& report, Sta
   out["state"] = name_of(state);
   out["message"] = message_of(status, state);
   if (state == State::stopped) out["cause"] = status.obstacle.code == Errc::denied ? "denied" : "unavailable";
+  if (status.is_account_read_only) out["account"] = "read-only";
+  if (state == State::stopped && status.obstacle.is(kSuspendedAccount)) out["account"] = "suspended";
   out["warnings"] = warnings_of(folder, report);
   out["excluded"] = json::array(folder.excluded.begin(), folder.excluded.end());
   out["remaining"] = json::object{{"items", status.remaining.items}, {"bytes", status.remaining.bytes}};

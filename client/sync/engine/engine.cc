@@ -20,6 +20,7 @@ constexpr Duration kWaitMax = std::chrono::seconds(5);  // between checks of the
 constexpr Duration kFirstReconnect = std::chrono::seconds(1);
 constexpr Duration kReconnectMax = std::chrono::seconds(10);
 constexpr Duration kSuspendMin = std::chrono::minutes(1);
+constexpr Duration kAccountCheck = std::chrono::seconds(15);
 constexpr std::size_t kListedMax = 100;
 constexpr std::size_t kEventsExplained = 10;
 
@@ -91,7 +92,17 @@ struct Engine::Parts {
     if (executor.collect()) observer.expect_news();
     // A restore that changes nothing on the server does not end the long poll.
     if (observer.lost_changes().are_pending() && scheduler.next_page() <= ports.clock.now()) observer.expect_news();
+    // Nor does the end of the account's read-only state.
+    if (is_account_read_only && account_check_at <= ports.clock.now()) {
+      account_check_at = ports.clock.now() + kAccountCheck;
+      observer.expect_news();
+    }
     TRY(const bool has_all_changes, observer.observe());
+    if (is_account_read_only != ports.feed.is_account_read_only()) {
+      is_account_read_only = !is_account_read_only;
+      failures.clear();
+      scheduler.request_pass();
+    }
     if (!has_all_changes) return false;
     const Result<Scope::Rules> rules = scope.review();
     if (!rules) {
@@ -224,6 +235,8 @@ struct Engine::Parts {
   bool has_flushed = false;
   bool is_observing = true;
   bool is_sibling_busy = false;
+  bool is_account_read_only = false;
+  TimePoint account_check_at;
   std::optional<Error> obstacle;
   Duration reconnect_delay{};
   TimePoint reconnect_at;
@@ -309,6 +322,7 @@ Status Engine::status() {
   Status status;
   status.phase = parts.phase();
   if (parts.obstacle) status.obstacle = *parts.obstacle;
+  status.is_account_read_only = parts.is_account_read_only && !parts.obstacle;
   if (parts.remote_guard.holds() && !parts.scheduler.are_deletions_uncertain())
     status.held_on_server = parts.list(Queue::gone_locally);
   if (parts.local_guard.holds()) status.held_locally = parts.list(Queue::gone_remotely);
@@ -357,6 +371,8 @@ Explanation Engine::explain(const std::string& path) {
   explanation.state = awaits_save ? "It waits for a program to finish saving by rename." : describe(parts.tree, *item, op);
   if (const auto unreadable = parts.scanner.unreadable().find(item->key); unreadable != parts.scanner.unreadable().end()) {
     explanation.state = unreadable->second;
+  } else if (parts.executor.awaits_account(op)) {
+    explanation.state += " That waits while the account is read-only.";
   } else if (const auto retry = parts.failures.find(*item)) {
     explanation.state += fmt::format(" The last attempt failed: {}", retry->reason);
   }

@@ -30,6 +30,7 @@ struct Problems {
 struct Status {
   Phase phase = Phase::scanning;
   Error obstacle;  // the folder is not there, the server is away or the key is revoked
+  bool is_account_read_only = false;
   QueueSize remaining;
   // Deletions that wait for approval. Most have no reason.
   Problems held_on_server;
@@ -38,7 +39,7 @@ struct Status {
   Problems unsyncable;  // can never be synced as they are, such as symbolic links
   Problems conflicts;   // conflict copies; the reason of each is empty
   Problems withheld;    // until the user decides; each is also among the failures or the unsyncable
-  Problems waiting;     // for a program or another synced folder, and then synced without the user
+  Problems waiting;     // for a program, another synced folder or the account, and then synced without the user
 
   bool agrees() const {
     return phase == Phase::idle && held_on_server.count + held_locally.count + failures.count + waiting.count == 0;

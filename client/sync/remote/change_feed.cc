@@ -23,7 +23,7 @@ Error feed_error(const Failure& failure) {
     return {Errc::unavailable, "This server is too old for files on demand. Upgrade the server."};
   }
   const bool is_known = failure.code == Errc::denied || failure.code == Errc::not_found;
-  return {is_known ? failure.code : Errc::unavailable, failure.message};
+  return {is_known ? failure.code : Errc::unavailable, failure.message, {.reason = failure.reason}};
 }
 
 }  // namespace

@@ -36,6 +36,7 @@ class ChangeFeed final : public Feed {
   Result<> send_approval(const std::string& approval) override;
   Result<> keep_folder(const std::string& id) override;
   bool is_read_only() const override { return facts_.get().is_read_only.value_or(false); }
+  bool is_account_read_only() const override { return facts_.get().is_account_read_only; }
   std::string new_id() override { return ids_.next(); }
 
   void stop();

@@ -191,6 +191,7 @@ struct Connection::Exchange {
     if (status == 206) response.range = header("content-range");
     response.date = header("date");
     response.access = header("x-gabion-access");
+    response.account = header("x-gabion-account");
   }
 
   Outcome<> account_for(Direction direction, std::size_t bytes) {

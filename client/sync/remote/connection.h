@@ -27,8 +27,9 @@ struct Response {
   std::string location;
   std::string date;
   std::string body;
-  std::string range;   // Content-Range
-  std::string access;  // x-gabion-access
+  std::string range;    // Content-Range
+  std::string access;   // x-gabion-access
+  std::string account;  // x-gabion-account
 };
 
 struct Request {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "client/sync/feed.h"
 #include "client/sync/names.h"
 #include "client/sync/remote/caller.h"
 #include "client/sync/remote/outline.h"
@@ -92,9 +93,10 @@ struct ContentFetcher::Line {
                            (may_be_roaming && fetcher.has_just_resumed());
       request.stall_timeout =
           std::clamp(kSilenceBeforeReconnect + kFetchSilenceMax - silence, kSilenceBeforeReconnect, kFetchSilenceMax);
-      if (failure.is_transient && repeats && caller.connection().sleep(pause)) continue;
+      const bool is_suspended = failure.reason == kSuspendedAccount;
+      if (failure.is_transient && repeats && !is_suspended && caller.connection().sleep(pause)) continue;
       // One file that the server cannot read says nothing about the others.
-      if (failure.is_of_network()) upstream->reachability.note_failure(active_at, failure);
+      if (failure.is_of_network() || is_suspended) upstream->reachability.note_failure(active_at, failure);
       return fetch_error(failure);
     }
   }

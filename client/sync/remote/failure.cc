@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "client/sync/feed.h"
 #include "common/encoding.h"
 
 namespace gabion::sync::remote {
@@ -36,6 +37,9 @@ constexpr Meaning kMeanings[] = {
     {"QuotaExceeded", Errc::exhausted,
      "The quota on the server is full. In the web application, erase earlier versions or empty the trash; or ask for more "
      "space."},
+    {"AccountReadOnly", Errc::exhausted, "The account is read-only."},
+    {kSuspendedAccount, Errc::unavailable,
+     "The account is suspended. Contact the operator of the service. Syncing continues when the account is active again."},
     {"NoSuchKey", Errc::conflict, kNodeGone},
     {"NoSuchVersion", Errc::conflict, "This version of the file does not exist on the server."},
     {"BadDigest", Errc::conflict, "The file changed while it was being uploaded."},
@@ -85,6 +89,8 @@ Failure explain(const Refusal& refusal, Access access) {
   Failure failure = describe_refusal(refusal, access);
   failure.reason = refusal.code;
   failure.is_forbidden = access == Access::write && refusal.code == "AccessDenied";
+  // As in an outage, the refusal says nothing about a file. A sign-in is not repeated, as its one-time code is used up.
+  if (refusal.code == kSuspendedAccount) failure.is_transient = access != Access::none;
   return failure;
 }
 

@@ -30,7 +30,8 @@ std::vector<Outcome<>> move_from_disk(JobContext& context, Caller& caller, std::
     std::ranges::move(move_from_disk(context, caller, jobs.subspan(jobs.size() / 2)), std::back_inserter(results));
     return results;
   }
-  failure.is_forbidden = !failure.is_transient && failure.code != Errc::cancelled && failure.reason != "MoveRunning";
+  failure.is_forbidden = !failure.is_transient && failure.code != Errc::cancelled && failure.reason != "MoveRunning" &&
+                         failure.reason != "AccountReadOnly";
   return std::vector<Outcome<>>(jobs.size(), failure);
 }
 

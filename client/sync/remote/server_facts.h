@@ -14,6 +14,7 @@ class ServerFacts {
   struct Known {
     WallMicros time = 0;  // at the last response
     std::optional<bool> is_read_only;
+    bool is_account_read_only = false;
     // The release that states the access also takes staged uploads, and batches without base64.
     bool has_lean_uploads = false;
   };
@@ -25,6 +26,7 @@ class ServerFacts {
     if (response.access.empty() || began < access_at_) return;
     access_at_ = began;
     known_.is_read_only = response.access == "read";
+    known_.is_account_read_only = response.account == "read-only";
     known_.has_lean_uploads = true;
   }
 

@@ -54,6 +54,7 @@ FolderState folder_from(const Json& json) {
   folder.url = text_in(json, "url");
   folder.state = text_in(json, "state");
   folder.message = text_in(json, "message");
+  folder.account = text_in(json, "account");
   for (const Json& warning : list_in(json, "warnings")) {
     if (warning.is_string()) folder.warnings.emplace_back(warning.get_string().subview());
   }

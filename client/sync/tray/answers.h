@@ -30,6 +30,7 @@ struct FolderState {
   std::string url;
   std::string state;
   std::string message;
+  std::string account;  // "read-only", "suspended" or empty
   std::vector<std::string> warnings;
   FileNotes held_on_server;
   FileNotes held_locally;

@@ -2,6 +2,7 @@
 
 #include <set>
 #include <utility>
+#include "client/sync/tray/summary.h"
 #include "client/sync/tray/texts.h"
 
 namespace gabion::sync::tray {
@@ -52,7 +53,13 @@ std::map<std::string, Concern> concerns_in(const SyncState& state) {
       concerns["failures " + folder.path] = {tr("Some files of {} cannot be synced", "{} 中部分文件无法同步", name), details,
                                              Tab::problems, kOutagePatienceUs};
     }
-    if (folder.state == "stopped") {
+    if (!folder.account.empty()) {
+      concerns["account " + folder.account] = {
+          account_text(folder),
+          tr("Your work stays on this computer and is uploaded later. Contact the operator of the service.",
+             "您的更改会保留在本机，稍后上传。请联系服务的运维人员。"),
+          Tab::problems};
+    } else if (folder.state == "stopped") {
       concerns["stopped " + folder.path] = {tr("The sync of {} has stopped", "{} 的同步已中断", name), details, Tab::recent,
                                             kOutagePatienceUs};
     }

@@ -72,16 +72,31 @@ std::vector<ListRow> joined(std::vector<ListRow> first, std::vector<ListRow> sec
   return first;
 }
 
+// A folder whose account is the most urgent thing to report, or null.
+const FolderState* restricted_folder(const SyncState& state) {
+  if (state.state != "idle" && state.state != "waiting" && state.state != "stopped") return nullptr;
+  const auto found = std::ranges::find_if(
+      state.folders, [&](const FolderState& folder) { return folder.state == state.state && !folder.account.empty(); });
+  return found == state.folders.end() ? nullptr : &*found;
+}
+
 }  // namespace
+
+std::string account_text(const FolderState& folder) {
+  return folder.account == "suspended" ? tr("The account is suspended", "账户已停用")
+                                       : tr("The account is read-only", "账户为只读状态");
+}
 
 const char* icon_of(const SyncState& state) {
   const std::string& name = state.state;
+  if (restricted_folder(state) != nullptr) return "gabion-sync-attention";
   if (name == "scanning" || name == "syncing" || name == "waiting") return "gabion-sync-syncing";
   if (name == "paused" || name == "off" || name == "empty") return "gabion-sync-paused";
   return name == "idle" ? "gabion-sync-idle" : "gabion-sync-attention";
 }
 
 std::string headline_of(const SyncState& state) {
+  if (const FolderState* const folder = restricted_folder(state)) return account_text(*folder);
   return state_text(state.state, count_of(state, &FolderState::failures) > 0, holds_older_versions(state));
 }
 

@@ -23,6 +23,9 @@ std::string headline_of(const SyncState& state);
 // Empty unless something remains to be synced.
 std::string progress_of(const SyncState& state);
 
+// For a folder whose account is read-only or suspended.
+std::string account_text(const FolderState& folder);
+
 // What the one button for pausing does now.
 enum class Toggle { pause, resume, start };
 Toggle toggle_of(const SyncState& state);

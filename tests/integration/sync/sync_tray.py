@@ -10,6 +10,7 @@ from disk_tenant import Tenant
 from outcome import at_end, check, check_equal, need, run_test, say, wait_until
 from server import Server
 from sync_client import Computer, sync_binary
+from tenancy import Admin
 
 SETUP, STATUS = "Set up Gabion Sync", "Gabion Sync"
 PASSWORD = "Correct horse 1 "
@@ -185,6 +186,20 @@ def withheld_work(session, disk, other_disk):
     check_equal(len(desktop.notifications), before + 1, f"the number of notifications in {desktop.notifications}")
 
 
+def account_states(session, tenant):
+    desktop, computer = session.desktop, session.computer
+    for verb, text, code in (("restrict", "The account is read-only", 0), ("suspend", "The account is suspended", 9)):
+        Admin(tenant.server).run("tenant", verb, tenant.name)
+        computer.sync(code)
+        desktop.wait_notification(text)
+        desktop.wait_item(text)
+        desktop.screenshot(STATUS, verb)
+    Admin(tenant.server).run("tenant", "resume", tenant.name)
+    computer.sync()
+    desktop.wait_item("Up to date")
+    wait_until(lambda: len(desktop.notifications) in desktop.closed, SECONDS, "the notification is withdrawn")
+
+
 def later_starts(session, tray):
     desktop, computer = session.desktop, session.computer
     session.close_status()
@@ -227,6 +242,7 @@ def body(directory):
         archive = tenant.api.create("archive")
         archive.share("editor", user="alice")
         withheld_work(session, disk, archive)
+        account_states(session, tenant)
         later_starts(session, tray)
         say("held deletions, waiting and withheld files, and later starts")
 

@@ -26,6 +26,8 @@ class Executor {
   bool is_busy(Key key) const { return running_.contains(key) || claimed_.contains(key); }
   bool is_idle() const { return running_.empty(); }
   bool is_reader() const { return ports_.feed.is_read_only(); }
+  // Whether the operation would store something while the account is read-only.
+  bool awaits_account(const Op& op) const;
   // Whether more jobs may start. Large files have a limit of their own, so that they never keep small work waiting.
   bool has_room() const;
   bool has_room_for(const Op& op) const;

@@ -45,6 +45,11 @@ WallMicros settles_at(const Stamp& stamp, WallMicros now) {
   return written > now + settle ? 0 : written + settle;
 }
 
+bool Executor::awaits_account(const Op& op) const {
+  const bool stores = op.type == Op::Type::create || op.type == Op::Type::upload || op.type == Op::Type::move_in;
+  return stores && ports_.feed.is_account_read_only();
+}
+
 bool Executor::has_room() const { return running_.size() - running_large_ < kSmallJobsMax; }
 
 bool Executor::has_room_for(const Op& op) const {

@@ -185,6 +185,10 @@ bool Scheduler::dispatch(const Item& planned, const Op& op, Findings& findings) 
   if (executor_.is_busy(item.key) || (takes_other && executor_.is_busy(op.other->key))) return false;
   if (op.type == Op::Type::take_over && (is_held({Op::Type::delete_remotely, op.item}) || scanner_.unlisted_folder()))
     return false;
+  if (executor_.awaits_account(op)) {
+    add_problem(findings.waiting, tree_, item, "The account is read-only.");
+    return false;
+  }
   const bool changes_state_only = op.type < Op::Type::check_history;
   if (!changes_state_only) {
     if (const auto retry = failures_.find(item); retry && retry->at > clock_.now()) {
