@@ -55,6 +55,13 @@ export function onSessionChange(listener: () => void): void {
   });
 }
 
+let tenantRefused: () => void = () => undefined;
+
+/** `listener` runs when a request is refused because the tenant is read-only or suspended. */
+export function onTenantRefusal(listener: () => void): void {
+  tenantRefused = listener;
+}
+
 export function encodeQuery(query: Query = {}): string {
   return Object.entries(query)
     .flatMap(([name, value]) => (value === undefined ? [] : [`${encodeURIComponent(name)}=${encodeURIComponent(value)}`]))
@@ -96,7 +103,9 @@ export async function send(method: string, path: string, options: RequestOptions
   }
   if (reply.status < 300) return reply;
   if (reply.status === 401) sessionEnded();
-  throw errorIn(reply.status, reply.text);
+  const error = errorIn(reply.status, reply.text);
+  if (error.code === "AccountReadOnly" || error.code === "AccountProblem") tenantRefused();
+  throw error;
 }
 
 export interface JsonOptions {

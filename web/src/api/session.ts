@@ -2,10 +2,12 @@
 import { signal } from "@preact/signals";
 
 import { type Brand, brand } from "../kit";
-import { onSessionChange, sendJson, sessionKey, storeSessionKey } from "./http";
+import { onSessionChange, onTenantRefusal, sendJson, sessionKey, storeSessionKey } from "./http";
 
 export interface Session {
   tenant: string;
+  /** While it is suspended, only the session, usage and the bill are available. */
+  tenant_state: "active" | "read-only" | "suspended";
   /** "root" for a tenant's root. */
   user: string;
   display_name?: string;
@@ -92,6 +94,16 @@ export function loadSession(): Promise<void> {
   return exchange("GET", "session");
 }
 
+let stateCheck: Promise<void> | undefined;
+
+/** Loads the session again if the operator has changed the tenant's state. */
+export function checkTenantState(): Promise<void> {
+  return (stateCheck ??= sendJson<State>("GET", "session")
+    .then(({ session: now }) => (now && now.tenant_state !== session.value?.tenant_state ? loadSession() : undefined))
+    .catch(() => undefined) // the next check tries again
+    .finally(() => (stateCheck = undefined)));
+}
+
 export type Credentials =
   | { tenant: string; user: string; password: string; code: string; stay: boolean; ask_code: true }
   | { access_key: string; secret_key: string }
@@ -121,6 +133,7 @@ export function changeOrganization(changes: Partial<Omit<Organization, "password
   return exchange("PUT", "organization", changes);
 }
 
+onTenantRefusal(() => void checkTenantState());
 onSessionChange(() => {
   loadSession().catch(() => (session.value = null));
 });

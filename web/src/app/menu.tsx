@@ -16,7 +16,11 @@ async function loadNews(signal: AbortSignal): Promise<string[]> {
 
 export function MainMenu({ files, administration }: Menus) {
   const hasShares = files.some(([path]) => path === "shared");
-  const news = useLoad<string[]>(async (signal) => (hasShares ? loadNews(signal) : []), [sharesSeen.value], NEWS_REFRESH_MS).data;
+  const news = useLoad<string[]>(
+    async (signal) => (hasShares ? loadNews(signal) : []),
+    [sharesSeen.value, hasShares],
+    NEWS_REFRESH_MS,
+  ).data;
   const here = `${route.value.path.join("/")}/`;
   const current = [...files, ...administration.flatMap(({ items }) => items)]
     .filter(([path]) => here.startsWith(`${path}/`))

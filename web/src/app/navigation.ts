@@ -91,11 +91,11 @@ export interface Menus {
 }
 
 export function menusFor(server: Server, session: Session): Menus {
-  const gateway = server.s3_url !== "";
+  const gateway = server.s3_url !== "" && session.tenant_state !== "suspended";
   const disks = gateway && server.disks;
   const buckets = gateway && (session.root || session.may.list_buckets);
   const users = gateway && (session.root || session.may.list_users);
-  const usage = gateway && session.may.view_usage;
+  const usage = server.s3_url !== "" && session.may.view_usage;
   const { operator } = session;
   const files: (Item | false)[] = [
     disks && ["files", t("myFiles"), Folder],

@@ -13,6 +13,7 @@ import { MainMenu } from "./menu";
 import { AREAS, menusFor, startPage } from "./navigation";
 import { OutageBanner } from "./outage";
 import { Quota } from "./quota";
+import { isOpenWhileSuspended, SuspendedPage, TenantStateBanner } from "./tenant_state";
 import { t } from "./texts";
 
 async function confirmSignOut() {
@@ -35,12 +36,14 @@ export function Shell({ server, session }: { server: Server; session: Session })
   const [area] = route.value.path;
   const page = route.value.path.join("/");
   const load = AREAS.get(area ?? "");
+  const suspended = session.tenant_state === "suspended";
+  const closed = suspended && !isOpenWhileSuspended(page, session);
   const Docked = dockedPanel.value;
 
   useEffect(() => {
     // An effect runs after the paint, when the address may be another one already.
-    if (currentRoute().path.length === 0) navigate(`#/${startPage(menus, session)}`, true);
-  }, [area]);
+    if (currentRoute().path.length === 0 && !suspended) navigate(`#/${startPage(menus, session)}`, true);
+  }, [area, suspended]);
   // Mail is written in the language that the user last had here.
   useEffect(() => {
     if (session.mail_language === undefined || session.mail_language === language.value) return;
@@ -51,7 +54,7 @@ export function Shell({ server, session }: { server: Server; session: Session })
   useLayoutEffect(() => {
     main.current?.scrollTo(0, 0);
     return closeDialogs;
-  }, [page]);
+  }, [page, closed]);
   // The element that had the focus may have gone with the previous page.
   const previousPage = useRef("");
   useEffect(() => {
@@ -80,7 +83,7 @@ export function Shell({ server, session }: { server: Server; session: Session })
           </div>
         </div>
         <MainMenu {...menus} />
-        {server.disks && server.s3_url && <Quota root={session.root} />}
+        {server.disks && server.s3_url && !suspended && <Quota root={session.root} />}
         <footer>
           <a href="#/account" aria-current={area === "account" ? "page" : undefined} title={t("account")}>
             <span class="avatar" aria-hidden="true">
@@ -100,9 +103,10 @@ export function Shell({ server, session }: { server: Server; session: Session })
       <div class="scrim" onClick={() => setDrawer(false)} />
       <div class="content">
         {server.insecure && <p class="insecure">{t("insecure")}</p>}
+        <TenantStateBanner session={session} />
         {session.may.view_health && area && page !== "cluster" && <OutageBanner hasPages={session.operator} />}
         <main ref={main} tabIndex={-1}>
-          {load ? <Area key={area} load={load} /> : area && <NotFound />}
+          {closed ? <SuspendedPage /> : load ? <Area key={area} load={load} /> : area && <NotFound />}
         </main>
         {Docked && <Docked />}
       </div>

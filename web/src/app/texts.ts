@@ -18,6 +18,15 @@ export const t = defineTexts({
   healthWarning: ["The cluster has a problem.", "集群出现问题。"],
   healthAtAdminPort: ["For details, sign in on the admin port.", "详情请通过管理端口登录查看。"],
   showHealth: ["Show the problems", "查看问题"],
+  "read-only": [
+    "This account is read-only: you can download and delete, but not upload or save. Contact the operator of the service.",
+    "此账户为只读状态：可以下载和删除，但无法上传或保存。请联系服务的运维人员。",
+  ],
+  suspended: ["This account is suspended. Contact the operator of the service.", "此账户已停用。请联系服务的运维人员。"],
+  seeBill: ["See the bill", "查看账单"],
+  suspendedTitle: ["Account suspended", "账户已停用"],
+  suspendedPage: ["Files and settings are not available", "文件和设置暂不可用"],
+  suspendedHint: ["This page returns when the account is active again.", "账户恢复后，此页面会自动恢复。"],
   account: ["My account", "我的账户"],
   insecure: [
     "This connection is not encrypted. Others on the network can read your password and files.",

@@ -25,8 +25,16 @@ import { DefaultClassDialog } from "./classes";
 import { sizeArgument, sizeText } from "./sizes";
 import { t } from "./texts";
 
-/** Its root user operates the cluster, so it can be neither suspended nor deleted. */
+/** Its root user operates the cluster, so it cannot be restricted, suspended or deleted. */
 const DEFAULT_TENANT = "default";
+
+/** The color of each state, and the changes that it allows. */
+const STATES = {
+  active: { tone: "good", verbs: ["restrict", "suspend", "delete"] },
+  "read-only": { tone: "warning", verbs: ["resume", "suspend", "delete"] },
+  suspended: { tone: "warning", verbs: ["resume", "restrict", "delete"] },
+  deleting: { tone: "bad", verbs: [] },
+} as const;
 
 function NewTenantDialog({ onClose }: { onClose: () => void }) {
   const [text, setText] = useState("");
@@ -96,10 +104,10 @@ function QuotaDialog({ name, limits, onClose }: { name: string; limits?: Admin.L
 
 function TenantMenu({ tenant, reload }: { tenant: Admin.Tenant; reload: () => void }) {
   const { name, state } = tenant;
-  const act = (verb: "suspend" | "resume" | "delete") => ({
+  const act = (verb: "restrict" | "suspend" | "resume" | "delete", index: number) => ({
     label: t(`${verb}Tenant`),
     danger: verb === "delete",
-    separated: verb !== "delete",
+    separated: index === 0,
     run: () =>
       confirmAction({
         title: t("changeOf", { change: t(`${verb}Tenant`), subject: name }),
@@ -122,7 +130,7 @@ function TenantMenu({ tenant, reload }: { tenant: Admin.Tenant; reload: () => vo
     { label: t("auditLog"), run: () => navigate(href(["cluster", "audit"], { tenant: name })) },
     { label: t("quota"), run: editQuota },
     { label: t("defaultClass"), run: editClass },
-    ...(name === DEFAULT_TENANT ? [] : [act(state === "active" ? "suspend" : "resume"), act("delete")]),
+    ...(name === DEFAULT_TENANT ? [] : STATES[state].verbs.map(act)),
   ];
   return <Menu label={common("actionsFor", { name })} items={items} />;
 }
@@ -160,7 +168,7 @@ export function TenantsPage() {
                 { title: common("name"), cell: ({ name }) => <Name>{name}</Name> },
                 {
                   title: t("state"),
-                  cell: ({ state }) => <Badge tone={state === "active" ? "good" : "warning"}>{t(state)}</Badge>,
+                  cell: ({ state }) => <Badge tone={STATES[state].tone}>{t(state)}</Badge>,
                 },
                 { title: t("storageClass"), cell: (one) => one.storageClass, optional: true },
                 { title: t("created"), cell: ({ created }) => (created ? formatDate(created) : "–"), optional: true },

@@ -76,7 +76,9 @@ export const formatName = (name: string) =>
 /** The sentence to show for anything that was thrown. */
 export function messageOf(error: unknown): string {
   if (error instanceof TypeError && /fetch|load failed/i.test(error.message)) return t("unreachable");
-  if (error instanceof Error && "code" in error && error.code === "NetworkError") return t("unreachable");
+  const code = error instanceof Error && "code" in error && error.code;
+  if (code === "NetworkError") return t("unreachable");
+  if (code === "AccountReadOnly" || code === "AccountProblem") return t(code);
   return error instanceof Error ? error.message : String(error);
 }
 

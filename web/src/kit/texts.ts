@@ -22,6 +22,8 @@ export const t = defineTexts({
   loading: ["Loading…", "正在加载…"],
   loadFailed: ["This could not be loaded", "无法加载"],
   unreachable: ["The server cannot be reached. Check your connection and try again.", "无法连接服务器。请检查网络后重试。"],
+  AccountReadOnly: ["This account is read-only, so nothing can be stored.", "此账户为只读状态，无法存入内容。"],
+  AccountProblem: ["This account is suspended.", "此账户已停用。"],
   retry: ["Try again", "重试"],
   showMore: ["Show more", "显示更多"],
   copy: ["Copy", "复制"],

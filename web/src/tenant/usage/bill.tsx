@@ -2,7 +2,7 @@ import { Download, Receipt } from "lucide";
 import { admin } from "../../api/admin";
 import type * as Admin from "../../generated/admin";
 import { language } from "../../i18n";
-import { Button, Card, Empty, Loaded, Name, Page, Select, Stat, Table, formatNumber, useLoad } from "../../kit";
+import { Button, Card, Empty, Loaded, Name, Notice, Page, Select, Stat, Table, formatNumber, useLoad } from "../../kit";
 import { caller, orElse, pageOf } from "../shared";
 import { TenantChoice, inAddress, periodStart, shownTenant, tenantPath } from "./scope";
 import { t } from "./texts";
@@ -19,8 +19,7 @@ const ITEMS = new Map<string, "reads" | "writes" | "deletes" | "bytesIn" | "byte
   ["traffic-out", "bytesOut"],
 ]);
 
-/** Bills count millionths, which matter for small amounts. */
-const formatAmount = (amount: number, most: number, least = 2) =>
+const formatAmount = (amount: number, most: number, least: number) =>
   amount.toLocaleString(language.value, { minimumFractionDigits: least, maximumFractionDigits: most });
 
 function itemOf({ item }: Charge): string {
@@ -36,18 +35,30 @@ function quantityOf(charge: Charge): string {
   return charge.item.startsWith(STORAGE) ? t("gigabyteMonths", { quantity }) : `${quantity} GB`;
 }
 
+function statusOf({ final, to }: Admin.Bill): string {
+  return t(final ? "final" : Date.parse(to) > Date.now() ? "soFar" : "notFinal");
+}
+
 function Charges({ bill }: { bill: Admin.Bill }) {
   const { items, currency } = bill;
   const rows = items.toSorted((a, b) => a.bucket.localeCompare(b.bucket));
-  const money = (amount: number) => `${formatAmount(amount, amount < 1 ? 6 : 2)} ${currency}`;
-  const costOf = (kind: string) => items.reduce((sum, { item, cost }) => sum + (item.startsWith(kind) ? Number(cost) : 0), 0);
+  // The server has rounded the amounts for the currency.
+  const decimals = bill.amountDue.split(".")[1]?.length ?? 0;
+  const rounded = (amount: number) => formatAmount(amount, decimals, decimals);
+  const money = (amount: number) => `${rounded(amount)} ${currency}`;
+  const costOf = (kind: string) => items.reduce((sum, { item, amount }) => sum + (item.startsWith(kind) ? Number(amount) : 0), 0);
   const priceOf = (charge: Charge) =>
-    t(isRequests(charge) ? "perThousand" : "perGigabyte", { price: formatAmount(charge.price, 12) });
+    t(isRequests(charge) ? "perThousand" : "perGigabyte", { price: formatAmount(charge.price, 12, decimals) });
   return (
     <>
+      {caller().operator && bill.notFinalBecause && Date.parse(bill.to) <= Date.now() && (
+        <Notice tone="warning" title={t("notFinal")}>
+          {bill.notFinalBecause}
+        </Notice>
+      )}
       <div class="columns narrow">
-        <Stat label={t("total")} value={money(Number(bill.total))}>
-          {Date.parse(bill.to) > Date.now() && t("soFar")}
+        <Stat label={t("total")} value={money(Number(bill.amountDue))}>
+          {statusOf(bill)}
         </Stat>
         {(["storage", "requests", "traffic"] as const).map((kind) => (
           <Stat label={t(kind)} value={money(costOf(kind))} />
@@ -66,7 +77,7 @@ function Charges({ bill }: { bill: Admin.Bill }) {
             { title: t("item"), cell: itemOf },
             { title: t("quantity"), kind: "number", optional: true, cell: quantityOf },
             { title: t("price"), kind: "number", optional: true, cell: priceOf },
-            { title: `${t("cost")} (${currency})`, kind: "number", cell: ({ cost }) => formatAmount(Number(cost), 6, 6) },
+            { title: `${t("cost")} (${currency})`, kind: "number", cell: ({ amount }) => rounded(Number(amount)) },
           ]}
           empty={<Empty icon={Receipt} title={t("noCharges")} />}
         />

@@ -107,8 +107,8 @@ export function UsagePage() {
     async (signal) => {
       const from = periodStart(by, PERIODS[by] - 1, new Date());
       const report = await admin<Admin.UsageReport>("POST", tenantPath("usage"), { by, from }, signal);
-      // The server's clock decides which period is the last.
-      const end = new Date(report.to);
+      // The server's clock decides which period is the last. The report ends before `to`.
+      const end = new Date(Date.parse(report.to) - 1);
       const starts = Array.from({ length: PERIODS[by] }, (_, index) => periodStart(by, PERIODS[by] - 1 - index, end).getTime());
       return { uses: report.items, starts };
     },
