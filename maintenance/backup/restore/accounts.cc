@@ -38,6 +38,7 @@ Error in_the_way(std::string_view what, std::string_view name) {
 // Empty: the tenant has only what a new cluster has.
 std::string first_account(const gateway::iam::TenantData& data) {
   if (data.tenant.keys_size() != 0) return data.tenant.keys(0).id();
+  if (data.tenant.admin_keys_size() != 0) return data.tenant.admin_keys(0).name();
   std::string name;
   const auto look = [&](const auto& entities) {
     if (name.empty() && entities.size() != 0) name = entities.all().begin()->first;
@@ -141,6 +142,17 @@ task<Result<void>> check_free(const Services& services, const Snapshot& snapshot
   co_return account.empty() ? Result<void>() : in_the_way("account or access key", account);
 }
 
+void withdraw_deletion(metadata::Record& record, Notes& notes) {
+  gateway::iam::Tenant tenant;
+  if (gateway::iam::parse_record_name(record.key()).kind != "tenant" || !tenant.ParseFromString(record.value())) return;
+  if (!tenant.has_deletion()) return;
+  tenant.clear_deletion();
+  tenant.set_suspended(true);
+  record.set_value(tenant.SerializeAsString());
+  notes.push_back(
+      fmt::format("the tenant {} was being deleted, and comes back suspended. Delete it again, or resume it", tenant.name()));
+}
+
 task<Result<void>> restore_accounts(const Services& services, const Snapshot& snapshot, bool merges, Notes& notes) {
   const Convert seal = [&](std::string& secret, const std::string& owner) {
     if (!secret.empty()) secret = services.directory.secrets().seal(secret, owner, services.rng);
@@ -151,6 +163,7 @@ task<Result<void>> restore_accounts(const Services& services, const Snapshot& sn
     const gateway::iam::RecordName name = gateway::iam::parse_record_name(record.key());
     return name.kind == "gone" && services.directory.has_tenant(name.tenant);
   });
+  for (metadata::Record& record : records) withdraw_deletion(record, notes);
   for (const metadata::Record& record : snapshot.accounts()) {
     gateway::iam::Tenant tenant;
     if (gateway::iam::parse_record_name(record.key()).kind != "tenant" || !tenant.ParseFromString(record.value())) continue;

@@ -17,6 +17,8 @@ task<Result<bool>> is_empty(const Services& services);
 // accounts or buckets, and a deleted one unless the job `undeletes`.
 task<Result<void>> check_free(const Services& services, const Snapshot& snapshot, bool undeletes);
 
+// Suspends a tenant instead of deleting it, as that job would destroy what the restore loads. Other records stay as they are.
+void withdraw_deletion(metadata::Record& record, Notes& notes);
 // Unless it `merges`, with the secret of version ids, which every node adopts within a second.
 task<Result<void>> restore_accounts(const Services& services, const Snapshot& snapshot, bool merges, Notes& notes);
 task<Result<void>> restore_remotes(const Services& services, const Snapshot& snapshot, Notes& notes);

@@ -296,6 +296,7 @@ Result<void> Capture::Reader::add_accounts(Snapshot& out) {
     tenant.clear_document_key();
     if (!bucket_.empty()) {
       tenant.clear_keys();
+      tenant.clear_admin_keys();
       tenant.clear_swift();
     }
     record.set_value(tenant.SerializeAsString());

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "gateway/data/keys/key_records.pb.h"
+#include "gateway/iam/tenant_state.h"
 #include "gateway/links/link.pb.h"
 #include "gateway/objects/container.pb.h"
 #include "gateway/objects/members.pb.h"
@@ -106,9 +107,11 @@ void AccessTable::add_policies(const std::string& label, const Entity& entity, s
 }
 
 void AccessTable::add_entity(const std::string& label, const gateway::iam::Tenant& tenant) {
-  if (tenant.suspended()) return;
+  if (gateway::iam::is_suspended(tenant)) return;
   add(label, tenant.id());
   add_keys(label, tenant);
+  for (const gateway::iam::AdminKey& key : tenant.admin_keys()) add("the admin key " + key.name(), key.key().id());
+  if (!tenant.read_only()) add_part("the write access", label);
   add_part("the public access block", label, tenant.public_access());
   if (!tenant.swift().empty()) add_part("the Swift account settings", label, tenant.swift());
   if (tenant.has_ldap()) add_part("the LDAP settings", label, tenant.ldap().SerializeAsString());

@@ -205,6 +205,18 @@ void keep_common_keys(Holder& holder, const Holder& later, std::vector<std::stri
   }
 }
 
+void keep_common_tenant(gateway::iam::Tenant& tenant, const gateway::iam::Tenant& later, std::vector<std::string>& notes) {
+  keep_common_keys(tenant, later, notes);
+  for (gateway::iam::AdminKey& key : std::exchange(*tenant.mutable_admin_keys(), {})) {
+    const auto is_same = [&key](const gateway::iam::AdminKey& kept) { return kept.key().id() == key.key().id(); };
+    if (std::ranges::any_of(later.admin_keys(), is_same)) {
+      *tenant.add_admin_keys() = std::move(key);
+    } else {
+      notes.push_back(fmt::format("the admin key {} is left out, as it was revoked later", key.name()));
+    }
+  }
+}
+
 void keep_common_user(gateway::iam::User& user, const gateway::iam::User& later, std::vector<std::string>& notes) {
   if (!user.disabled() && (later.id() != user.id() || later.disabled())) {
     user.set_disabled(true);
@@ -268,7 +280,7 @@ std::vector<std::string> keep_common_credentials(Snapshot& snapshot, const Snaps
     };
     const gateway::iam::RecordName name = gateway::iam::parse_record_name(record.key());
     if (name.kind == "user") reduce(&keep_common_user);
-    if (name.kind == "tenant") reduce(&keep_common_keys<gateway::iam::Tenant>);
+    if (name.kind == "tenant") reduce(&keep_common_tenant);
   }
   return notes;
 }

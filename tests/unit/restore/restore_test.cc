@@ -3,9 +3,12 @@
 
 #include "common/exact_date.h"
 #include "gateway/iam/accounts.pb.h"
+#include "gateway/iam/record_names.h"
 #include "gateway/iam_api/session.pb.h"
+#include "maintenance/backup/restore/accounts.h"
 #include "maintenance/backup/restore/buckets.h"
 #include "maintenance/backup/restore/destroyed.h"
+#include "maintenance/backup/restore/rights.h"
 #include "maintenance/backup/restore/shared_contents.h"
 #include "maintenance/backup/restore/snapshot.h"
 
@@ -50,6 +53,38 @@ TEST_CASE("converting a user's secrets keeps the count of sign-outs") {
   CHECK(user.password().verifier() == "verifier of AIDA1");
   REQUIRE(sign_outs.ParseFromString(record.value()));
   CHECK(sign_outs.count() == 7);
+}
+
+metadata::Record record_of(const gateway::iam::Tenant& tenant) {
+  metadata::Record record;
+  record.set_key(gateway::iam::tenant_record("T1"));
+  record.set_value(tenant.SerializeAsString());
+  return record;
+}
+
+TEST_CASE("a tenant that was being deleted comes back suspended") {
+  gateway::iam::Tenant tenant;
+  tenant.mutable_deletion()->set_by("root");
+  metadata::Record record = record_of(tenant);
+  Notes notes;
+  withdraw_deletion(record, notes);
+  REQUIRE(tenant.ParseFromString(record.value()));
+  CHECK_FALSE(tenant.has_deletion());
+  CHECK(tenant.suspended());
+  CHECK(notes.size() == 1);
+}
+
+TEST_CASE("the restore of a tenant leaves out admin keys that were revoked later") {
+  gateway::iam::Tenant tenant;
+  Snapshot then, later;
+  tenant.add_admin_keys()->mutable_key()->set_id("KEPT");
+  *later.add_accounts() = record_of(tenant);
+  tenant.add_admin_keys()->mutable_key()->set_id("REVOKED");
+  *then.add_accounts() = record_of(tenant);
+  CHECK(keep_common_credentials(then, later).size() == 1);
+  REQUIRE(tenant.ParseFromString(then.accounts(0).value()));
+  REQUIRE(tenant.admin_keys_size() == 1);
+  CHECK(tenant.admin_keys(0).key().id() == "KEPT");
 }
 
 TEST_CASE("a snapshot of a newer format is refused") {
