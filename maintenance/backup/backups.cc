@@ -74,6 +74,7 @@ bool is_repeated(const Definition& wanted, const Definition& existing) {
 }  // namespace
 
 bool covers(const Definition& definition, const metadata::Bucket& bucket) {
+  if (repository::is_usage_history(bucket)) return definition.tenant().empty() && definition.bucket().empty();
   if (bucket.name().starts_with('$')) return false;
   if (!definition.bucket().empty() && bucket.name() != definition.bucket()) return false;
   return definition.tenant().empty() || bucket.owner() == definition.tenant();

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <string_view>
 
+#include "gateway/usage/stock.h"
 #include "maintenance/backup/row_writer.h"
 
 namespace gabion::backup {
@@ -27,6 +29,19 @@ VersionFeed feed_of(const Work& work, const Definition& definition, metadata::Bu
   return {work.metadata, bucket, "backup/" + definition.id()};
 }
 
+// Without the versions that a later item removes. The removals stay, as a scan may have written such a version.
+std::vector<FeedItem> without_replaced(const std::vector<FeedItem>& items) {
+  std::set<std::pair<std::string_view, std::uint64_t>> removed;
+  for (const FeedItem& item : items) {
+    if (item.removed) removed.emplace(item.stored_key, item.version.sequence());
+  }
+  std::vector<FeedItem> out;
+  for (const FeedItem& item : items) {
+    if (item.removed || !removed.contains({item.stored_key, item.version.sequence()})) out.push_back(item);
+  }
+  return out;
+}
+
 class BucketPass {
  public:
   BucketPass(const Work& work, const Definition& definition, repository::Writer& writer, const PassOrder& order);
@@ -42,7 +57,9 @@ class BucketPass {
   void hold_changes(WallMicros through);
   task<Result<void>> try_held();
   task<Result<void>> catch_up(TimePoint end);
+  task<void> note_stock();
   task<Result<void>> commit(bool in_any_case);
+  bool is_usage() const { return repository::is_usage_history(order_.info.bucket()); }
   bool needs_scan() const;
   RowWriter::Options row_options();
 
@@ -77,7 +94,7 @@ RowWriter::Options BucketPass::row_options() {
   RowWriter::Options options;
   options.stopping = order_.stopping;
   options.count_bytes = [this](std::uint64_t bytes) {
-    work_.bytes.add(bytes);
+    if (!is_usage()) work_.bytes.add(bytes);
     order_.progress({.bytes = bytes, .scanning = cursor_.scanning()});
   };
   return options;
@@ -155,12 +172,14 @@ task<Result<void>> BucketPass::take_batch() {
     through_ = 0;
   }
   cursor_.set_scanning(batch.scan);
+  // A page of the usage history is rewritten every few seconds, and only its last version is ever restored.
+  if (is_usage()) batch.items = without_replaced(batch.items);
   CO_CHECK(co_await write(batch.items, kDrivePatience));
   if (!batch.scan && !batch.items.empty() && rows_.met_absent_drives()) hold_changes(batch.items.back().order);
   if (batch.scan_ended) writer_.end_scan(answered);
   const auto versions =
       static_cast<std::uint64_t>(std::ranges::count_if(batch.items, [](const FeedItem& item) { return !item.removed; }));
-  work_.versions.add(versions);
+  if (!is_usage()) work_.versions.add(versions);
   order_.progress({.versions = versions, .scanning = batch.scan, .gap = batch.gap});
   position_ = std::move(batch.cursor);
   if (batch.scan) co_return Result<void>();
@@ -230,6 +249,13 @@ task<Result<void>> BucketPass::try_held() {
   co_return Result<void>();
 }
 
+// The pages record storage only at full hours. It cannot be summed during a split or while a group has no leader; the cursor then
+// keeps the earlier figures.
+task<void> BucketPass::note_stock() {
+  const auto stock = co_await gateway::usage::take_stock(work_.metadata, work_.soon(), work_.clock.wall());
+  if (stock) cursor_.set_stock(stock->SerializeAsString());
+}
+
 task<Result<void>> BucketPass::commit(bool in_any_case) {
   cursor_.set_feed(position_.SerializeAsString());
   repository::Commit commit;
@@ -278,6 +304,7 @@ task<Result<Passed>> BucketPass::run() {
   if (caught_up_ && order_.thorough && !deleted) CO_CHECK(co_await try_unreadable());
   if (caught_up_ && (order_.thorough || deleted) && cursor_.has_held()) CO_CHECK(co_await try_held());
   if (deleted && cursor_.has_held()) order_.progress({.gap = true});
+  if (is_usage() && caught_up_) co_await note_stock();
   CO_CHECK(co_await commit(order_.thorough));
   out.commit = writer_.commit_name();
   out.cursor = cursor_;

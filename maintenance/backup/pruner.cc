@@ -42,7 +42,7 @@ task<Outcome> Pruner::prune() {
   if (!keep) co_return failed_outcome(keep.error());
   const auto repository = co_await claim_.open_as_owner();
   if (!repository) co_return failed_outcome(repository.error());
-  const auto saved = co_await repository->buckets();
+  const auto saved = co_await repository->buckets_and_usage();
   if (!saved) co_return failed_outcome(saved.error());
   Outcome outcome;
   repository::Removed sum;
@@ -57,8 +57,9 @@ task<Outcome> Pruner::prune() {
       is_full && state_.definition.lock_seconds() == 0 ? repository::prune_when_full : repository::prune_bucket;
   for (const repository::SavedBucket& bucket : *saved) {
     if (state_.stopping()) co_return outcome;
+    const repository::Keep kept = bucket.id == repository::kUsageShelf ? repository::Keep() : *keep;
     const auto removed =
-        co_await state_.exclusively(bucket.info.bucket().id(), prune_one(*repository, bucket.id, *keep, state_.pace()));
+        co_await state_.exclusively(bucket.info.bucket().id(), prune_one(*repository, bucket.id, kept, state_.pace()));
     take("bucket " + (bucket.info.bucket().name().empty() ? bucket.id : bucket.info.bucket().name()), removed);
   }
   for (int attempt = 1; outcome.error().empty(); ++attempt) {

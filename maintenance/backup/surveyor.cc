@@ -10,6 +10,7 @@
 #include "maintenance/backup/passphrases.h"
 #include "maintenance/backup/repository/latest.h"
 #include "maintenance/backup/repository/repair.h"
+#include "metadata/level.h"
 
 namespace gabion::backup {
 namespace {
@@ -79,8 +80,11 @@ task<Result<void>> Surveyor::survey() {
   failed_opens_ = opened ? 0 : failed_opens_ + 1;
   CO_TRY(repository::Repository repository, std::move(opened));
   CO_TRY(const auto changed, co_await changed_buckets());
-  CO_TRY(const auto existing, co_await work_.metadata.buckets(work_.soon()));
+  CO_TRY(auto existing, co_await work_.metadata.buckets(work_.soon()));
+  CO_TRY(const auto cluster, co_await work_.metadata.cluster_state(work_.soon()));
+  if (cluster.state.level() < metadata::kLevelHosting) std::erase_if(existing, repository::is_usage_history);
   CO_CHECK(co_await claim_.keep(repository));
+  const std::string earlier_snapshot = saved_configuration_;
   CO_CHECK(co_await save_configuration(repository));
   const TimePoint now = work_.clock.now();
   const bool thorough = mark.flushes > state_.mark.flushes || now >= compare_all_at_ || claim_.is_contested();
@@ -97,14 +101,30 @@ task<Result<void>> Surveyor::survey() {
   co_await state_.write_latest(repository);
   state_.repository = std::move(repository);
   state_.is_reachable = true;
-  for (auto& [id, bucket] : state_.buckets) {
-    const bool idle = changed && !std::binary_search(changed->begin(), changed->end(), id);
-    if (!idle || bucket.busy || bucket.needs_thorough_pass(mark, now)) state_.enqueue(id);
-    if (!bucket.queued && bucket.is_sound()) bucket.reached = mark;
-  }
+  queue_changed(changed, mark, saved_configuration_ != earlier_snapshot);
   state_.mark = mark;
   state_.surveyed = true;
   co_return Result<void>();
+}
+
+// Every request changes the usage history. So it is saved whenever anything else is, and otherwise only once an hour.
+void Surveyor::queue_changed(const std::optional<std::vector<metadata::BucketId>>& changed, const Mark& mark,
+                             bool has_new_snapshot) {
+  constexpr Duration kUsageDelayMax = std::chrono::hours(1);
+  const TimePoint now = work_.clock.now();
+  bool saves = has_new_snapshot || mark.flushes > state_.mark.flushes;
+  for (auto& [id, bucket] : state_.buckets) {
+    const bool idle = changed && !std::binary_search(changed->begin(), changed->end(), id);
+    if (!bucket.is_usage() && (!idle || bucket.busy || bucket.needs_thorough_pass(mark, now))) {
+      state_.enqueue(id);
+      saves = true;
+    }
+    if (bucket.is_usage() && !idle) bucket.idle_until = std::min(bucket.idle_until, now + kUsageDelayMax);
+  }
+  for (auto& [id, bucket] : state_.buckets) {
+    if (bucket.is_usage() && (saves || bucket.busy || bucket.needs_thorough_pass(mark, now))) state_.enqueue(id);
+    if (!bucket.queued && bucket.is_sound()) bucket.reached = mark;
+  }
 }
 
 task<Result<void>> Surveyor::wait_for_survey() {
@@ -243,7 +263,7 @@ task<Result<std::vector<std::string>>> Surveyor::compare_buckets(repository::Rep
   for (const auto& [id, cursor] : expected) ids.push_back(id);
   std::vector<std::string> lacking;
   const auto compare = [&](std::size_t i) -> task<Result<void>> {
-    const auto saved = co_await repository.bucket(repository::bucket_id(state_.cluster, ids[i]));
+    const auto saved = co_await repository.bucket(state_.saved_id(ids[i]));
     if (!saved && saved.error().code != Errc::not_found) co_return saved.error();
     const auto now = state_.buckets.find(ids[i]);
     if (now == state_.buckets.end() || now->second.busy || now->second.retry.backoff.has_failed()) co_return Result<void>();
@@ -284,7 +304,7 @@ task<Result<void>> Surveyor::find_missing_files(repository::Repository repositor
   const bool is_asked_for = state_.definition.flushes_wanted() > state_.mark.flushes;
   const TimePoint give_up = work_.clock.now() + kPassPatience;
   const auto look = [&](std::size_t i) -> task<Result<void>> {
-    const std::string saved_id = repository::bucket_id(state_.cluster, ids[i]);
+    const std::string saved_id = state_.saved_id(ids[i]);
     CO_TRY(Presence found, co_await repository::check_presence(repository, saved_id));
     if (found == Presence::undecided && is_asked_for) {
       while (state_.is_busy(ids[i]) && !state_.stopping() && work_.clock.now() < give_up) co_await work_.clock.sleep(kWorkerTick);

@@ -41,6 +41,7 @@ class Surveyor {
   task<Result<void>> save_configuration(repository::Repository repository);
   task<Result<void>> follow_saved(repository::Repository repository, const std::vector<metadata::Bucket>& existing);
   void follow(const std::vector<metadata::Bucket>& existing);
+  void queue_changed(const std::optional<std::vector<metadata::BucketId>>& changed, const Mark& mark, bool has_new_snapshot);
   task<Result<void>> find_missing_files(repository::Repository repository);
 
   const Work& work_;

@@ -171,11 +171,11 @@ task<Result<void>> Verifier::verify(Check& check) {
     CO_CHECK(co_await compare_counts(repository, check));
   }
   // The index may name a missing pack that no point needs.
-  for (const metadata::BucketId id : suspects) check.verified.harm[repository::bucket_id(state_.cluster, id)];
+  for (const metadata::BucketId id : suspects) check.verified.harm[state_.saved_id(id)];
   CO_CHECK(co_await begin_repairs(repository, check));
   for (auto& [id, bucket] : state_.buckets) {
     const bool was_sound = bucket.is_sound();
-    if (!check.verified.harm.contains(repository::bucket_id(state_.cluster, id))) bucket.damage.clear();
+    if (!check.verified.harm.contains(state_.saved_id(id))) bucket.damage.clear();
     if (std::ranges::count(suspects, id) != 0) bucket.suspect = false;
     if (!was_sound && bucket.is_sound()) state_.enqueue(id);
   }
@@ -185,7 +185,7 @@ task<Result<void>> Verifier::verify(Check& check) {
 // What a prune cannot read, the verification reports.
 task<Result<void>> Verifier::finish_repairs(repository::Repository repository) {
   CO_TRY(const repository::Keep keep, repository::parse_keep(state_.definition.keep()));
-  CO_TRY(const auto saved, co_await repository.buckets());
+  CO_TRY(const auto saved, co_await repository.buckets_and_usage());
   for (const repository::SavedBucket& bucket : saved) {
     if (!bucket.wants_prune) continue;
     const auto pruned = co_await state_.exclusively(bucket.info.bucket().id(),
@@ -213,7 +213,7 @@ task<Result<void>> Verifier::compare_configuration(repository::Repository reposi
 task<Result<void>> Verifier::compare_counts(repository::Repository repository, Check& check) {
   std::map<metadata::BucketId, std::string> names;
   for (const auto& [id, bucket] : state_.buckets) {
-    if (bucket.info.deleted_us() != 0 || check.verified.harm.contains(repository::bucket_id(state_.cluster, id))) continue;
+    if (bucket.info.deleted_us() != 0 || check.verified.harm.contains(state_.saved_id(id))) continue;
     if (!bucket.scanning && !bucket.cursor.id().empty()) {
       names.emplace(id, bucket.info.bucket().name());
     } else if (bucket.scanning || !bucket.retry.error.empty()) {
@@ -221,7 +221,7 @@ task<Result<void>> Verifier::compare_counts(repository::Repository repository, C
     }
   }
   for (const auto& [id, name] : names) {
-    const std::string saved_id = repository::bucket_id(state_.cluster, id);
+    const std::string saved_id = state_.saved_id(id);
     metadata::CountRequest request;
     request.buckets.push_back(id);
     // In this order, the changes that are not saved account for any difference.
@@ -239,7 +239,7 @@ task<Result<void>> Verifier::compare_counts(repository::Repository repository, C
     const metadata::BucketCount here = live->counts.front();
     if (!*unsaved || !here.complete) continue;
     CO_TRY(const metadata::BucketCount there, co_await count_objects(**reader, state_.pace()));
-    ++check.compared;
+    if (saved_id != repository::kUsageShelf) ++check.compared;
     const std::uint64_t distance = std::max(here.objects, there.objects) - std::min(here.objects, there.objects);
     if (**unsaved == 0 ? here == there : distance <= **unsaved) continue;
     check.differ(fmt::format("{}: the cluster has {} objects of {} bytes, and the repository {} of {}", name, here.objects,
@@ -253,7 +253,7 @@ task<Result<void>> Verifier::compare_counts(repository::Repository repository, C
 task<Result<void>> Verifier::begin_repairs(repository::Repository repository, Check& check) {
   Outcome& outcome = check.outcome;
   std::map<std::string, metadata::BucketId> followed;
-  for (const auto& [id, bucket] : state_.buckets) followed.emplace(repository::bucket_id(state_.cluster, id), id);
+  for (const auto& [id, bucket] : state_.buckets) followed.emplace(state_.saved_id(id), id);
   for (const auto& [saved_id, harm] : check.verified.harm) {
     const metadata::BucketId id = followed.contains(saved_id) ? followed.at(saved_id) : 0;
     CO_CHECK(co_await state_.hold(id));

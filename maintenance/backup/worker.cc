@@ -106,13 +106,15 @@ task<void> Worker::pass(metadata::BucketId id) {
   order.stopping = state_.stop_flag;
   Progress sum;
   order.progress = [this, &bucket, &sum](const Progress& progress) {
+    bucket.scanning = progress.scanning;
+    state_.status_changed = true;
+    // The usage history is not among the saved versions, and has no restore points that could have a gap.
+    if (bucket.is_usage()) return;
     sum.versions += progress.versions;
     sum.bytes += progress.bytes;
     state_.status.set_versions(state_.status.versions() + progress.versions);
     state_.status.set_bytes(state_.status.bytes() + progress.bytes);
     if (progress.gap && !(progress.scanning && state_.is_catching_up())) state_.status.set_gap_us(work_.clock.wall());
-    bucket.scanning = progress.scanning;
-    state_.status_changed = true;
   };
   bucket.queued = false;
   bucket.busy = true;
@@ -124,8 +126,8 @@ task<void> Worker::pass(metadata::BucketId id) {
         bucket.cursor.id().empty() || bucket.retry.backoff.has_failed() || passed->found == bucket.cursor.SerializeAsString();
     if (!is_expected) surveyor_.schedule_full_comparison();
     if (passed->found != passed->cursor.SerializeAsString()) {
-      surveyor_.note_committed(id);
-      state_.latest.note(repository::bucket_id(state_.cluster, id), order.info.deleted_us() == 0 ? passed->commit : "");
+      if (!bucket.is_usage()) surveyor_.note_committed(id);
+      state_.latest.note(state_.saved_id(id), order.info.deleted_us() == 0 ? passed->commit : "");
     }
     co_await state_.write_latest(repository);
   }
@@ -169,7 +171,7 @@ Status Worker::current_status() const {
   const Retry* worst = &state_.survey_retry;
   Retry damage;
   if (state_.surveyed) {
-    out.set_buckets(state_.buckets.size());
+    out.set_buckets(std::ranges::count_if(state_.buckets, [](const auto& entry) { return !entry.second.is_usage(); }));
     out.clear_buckets_scanning();
     out.clear_unreadable();
     out.clear_unreadable_count();

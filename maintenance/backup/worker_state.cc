@@ -40,6 +40,10 @@ void WorkerState::enqueue(metadata::BucketId id) {
   if (!std::exchange(buckets.at(id).queued, true)) queue.push_back(id);
 }
 
+std::string WorkerState::saved_id(metadata::BucketId id) const {
+  return buckets.contains(id) && buckets.at(id).is_usage() ? repository::kUsageShelf : repository::bucket_id(cluster, id);
+}
+
 WallMicros WorkerState::usual_lag() const {
   constexpr Duration kSurveyDelayMax = std::chrono::seconds(5);
   return static_cast<WallMicros>((2 * work_.interval + kSurveyDelayMax) / std::chrono::microseconds(1));
@@ -53,7 +57,7 @@ task<void> WorkerState::write_latest(repository::Repository into) {
     const bool is_late = bucket.reached.time + usual_lag() < mark.time || (!is_known && status.returned_us() != 0);
     if (!is_late || !(bucket.queued || bucket.busy)) continue;
     repository::Latest::Behind& one = behind.emplace_back();
-    one.set_id(repository::bucket_id(cluster, id));
+    one.set_id(saved_id(id));
     one.set_reached_us(is_known ? bucket.reached.time : 0);
     one.set_due_us(mark.time - usual_lag());
   }

@@ -40,6 +40,7 @@ struct FollowedBucket {
   bool scanning = false;
   bool suspect = false;  // files seem to be missing, and a verification has to tell
   std::string damage;    // why the repository cannot have it until an operator acts
+  bool is_usage() const { return repository::is_usage_history(info.bucket()); }
   bool is_sound() const { return !suspect && damage.empty(); }
   bool lacks_contents() const { return !cursor.unreadable().empty() || cursor.has_held(); }
   bool needs_thorough_pass(const Mark& mark, TimePoint now) const {
@@ -61,6 +62,7 @@ class WorkerState {
   // A drive that has come back lacks what went to the other one, and that is no gap.
   bool is_catching_up() const;
   void enqueue(metadata::BucketId id);
+  std::string saved_id(metadata::BucketId id) const;  // in the repository
   WallMicros usual_lag() const;
   task<void> write_latest(repository::Repository into);
   repository::Pace pace();

@@ -46,9 +46,8 @@ task<Result<std::map<std::string, std::string>>> find_lost_commits(Repository re
   const auto check = [&](std::size_t i) -> task<Result<void>> {
     const Latest::Part& part = latest.parts(static_cast<int>(i));
     // The file is not authenticated, and the id becomes a path.
-    if (part.id() != kConfigShelf && part.id().find_first_not_of("0123456789abcdef-") != std::string::npos) {
-      co_return Result<void>();
-    }
+    const bool is_bucket = part.id().find_first_not_of("0123456789abcdef-") == std::string::npos;
+    if (!is_bucket && part.id() != kConfigShelf && part.id() != kUsageShelf) co_return Result<void>();
     CO_TRY(const auto shelf, co_await Shelf::load(repository, part.id()));
     if (shelf->problem().empty() && generation_of(shelf->head_name()).value_or(0) < part.generation()) {
       lost[part.id()] = fmt::format("the newest files of {} are missing, and with them its last changes", shelf->folder(kHeads));

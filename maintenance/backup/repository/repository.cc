@@ -82,6 +82,8 @@ std::vector<SavedBucket> with_former_buckets(std::vector<SavedBucket> buckets) {
   return all;
 }
 
+bool is_usage_history(const metadata::Bucket& bucket) { return bucket.name() == "$usage"; }
+
 std::string bucket_id(std::string_view cluster, std::uint64_t bucket) {
   return fmt::format("{}-{:x}", hex_encode(as_bytes(sha256(as_bytes(cluster)).substr(0, 8))), bucket);
 }
@@ -136,6 +138,12 @@ task<Result<Repository>> Repository::open_with_key(Environment environment, std:
 std::string Repository::id() const { return id_of_key(key_); }
 
 task<Result<std::vector<SavedBucket>>> Repository::buckets() const {
+  CO_TRY(auto found, co_await buckets_and_usage());
+  std::erase_if(found, [](const SavedBucket& saved) { return saved.id == kUsageShelf; });
+  co_return found;
+}
+
+task<Result<std::vector<SavedBucket>>> Repository::buckets_and_usage() const {
   CO_TRY(auto ids, co_await shelf_ids(*this));
   std::erase(ids, kConfigShelf);
   std::vector<SavedBucket> found(ids.size());

@@ -68,6 +68,9 @@ struct SavedBucket {
 std::vector<SavedBucket> with_former_buckets(std::vector<SavedBucket> buckets);
 // Stands for the configuration snapshots wherever an id names a bucket.
 inline constexpr const char* kConfigShelf = "config";
+// The cluster's usage history is stored like a bucket under this id, which earlier releases ignore. Only its last point is read.
+inline constexpr const char* kUsageShelf = "usage";
+bool is_usage_history(const metadata::Bucket& bucket);
 // Names a bucket within a repository.
 std::string bucket_id(std::string_view cluster, std::uint64_t bucket);
 
@@ -96,6 +99,7 @@ class Repository {
 
   // Every bucket of every cluster, deleted ones included.
   task<Result<std::vector<SavedBucket>>> buckets() const;
+  task<Result<std::vector<SavedBucket>>> buckets_and_usage() const;
   task<Result<SavedBucket>> bucket(std::string id) const;  // not_found
 
   // Stores a snapshot of at most kConfigMax bytes. It replaces those of later times, which a wrong clock has stamped.

@@ -53,7 +53,7 @@ task<Result<std::vector<std::string>>> shelf_ids(Repository repository) {
     for (const FileInfo& folder : folders) {
       // File managers leave files such as .DS_Store.
       const bool is_bucket = folder.name.find_first_not_of("0123456789abcdef-") == std::string::npos;
-      if (is_bucket || folder.name == kConfigShelf) ids.insert(folder.name);
+      if (is_bucket || folder.name == kConfigShelf || folder.name == kUsageShelf) ids.insert(folder.name);
     }
   }
   co_return std::vector<std::string>(ids.begin(), ids.end());

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <tuple>
 
 #include "common/crypto/crc.h"
 #include "common/encoding.h"
@@ -55,8 +56,12 @@ class Verifier {
       if (shelf_->head_name().empty()) continue;
       CO_CHECK(co_await check_files());
       if (id == kConfigShelf || shelf_->head().purged_us() != 0) continue;
+      // The totals describe the users' data, so that they can be compared with it.
+      auto totals = std::tie(verified_.buckets, verified_.versions, verified_.read_versions, verified_.read_bytes);
+      const std::tuple<std::uint64_t, std::uint64_t, std::uint64_t, std::uint64_t> before = totals;
       ++verified_.buckets;
       CO_CHECK(co_await check_rows());
+      if (id == kUsageShelf) totals = before;
     }
     co_return std::move(verified_);
   }

@@ -408,7 +408,7 @@ class ShelfWriter final : public Writer {
 }  // namespace
 
 task<Result<std::unique_ptr<Writer>>> Writer::open(Repository repository, BucketInfo info) {
-  std::string id = bucket_id(info.cluster(), info.bucket().id());
+  std::string id = is_usage_history(info.bucket()) ? kUsageShelf : bucket_id(info.cluster(), info.bucket().id());
   CO_TRY(auto shelf, co_await Shelf::load_to_write(std::move(repository), std::move(id), std::move(info)));
   co_return std::unique_ptr<Writer>(std::make_unique<ShelfWriter>(std::move(shelf)));
 }

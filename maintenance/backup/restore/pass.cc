@@ -74,7 +74,7 @@ class Pass::Stream final : public gateway::data::Reader {
 
 task<Result<void>> Pass::open(std::string prefix, std::string after, bool with_contents) {
   repository::Query query;
-  query.at = tracker_.job().at_us();
+  if (bucket_.id != repository::kUsageShelf) query.at = tracker_.job().at_us();
   is_exact_ = tracker_.job().exact() && prefix == tracker_.job().prefix();
   query.checks_packs = tracker_.job().dry_run() && prefix == tracker_.job().prefix();
   saved_prefix_ = prefix == tracker_.job().prefix() ? tracker_.job().progress().saved_prefix() : std::string();
@@ -85,6 +85,8 @@ task<Result<void>> Pass::open(std::string prefix, std::string after, bool with_c
   auto opened = co_await repository::Reader::open(source_.repository, bucket_.id, std::move(query));
   if (!opened) co_return of_target(opened.error());
   reader_ = *std::move(opened);
+  batch_ = {};
+  place_ = 0;
   co_return Result<void>();
 }
 
@@ -188,6 +190,18 @@ task<Result<void>> Pass::check_bucket(const metadata::Bucket& target) const {
   if (!now && now.error().code != Errc::not_found) co_return now.error();
   if (now && now->id() == target.id()) co_return Result<void>();
   co_return bucket_gone(target.name());
+}
+
+task<Result<std::string>> Pass::read(repository::Entry entry) const {
+  const auto content = reader_->content(entry);
+  std::string out;
+  for (;;) {
+    const auto piece = co_await content();
+    if (!piece) CO_CHECK(co_await check_target());
+    if (!piece) co_return of_target(piece.error());
+    if (piece->empty()) co_return out;
+    out += as_text(piece->view());
+  }
 }
 
 task<Result<bool>> Pass::load(const metadata::Bucket& target, repository::Entry entry, loader::Item item, Yield& yield,

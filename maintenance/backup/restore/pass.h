@@ -30,12 +30,14 @@ class Pass {
       : services_(services), tracker_(tracker), source_(source), bucket_(bucket) {}
 
   // --- For one task ---
-  // For the job's own prefix, it reads Progress.saved_prefix if there is one, and gives the entries today's paths.
+  // For the job's own prefix, it reads Progress.saved_prefix if there is one, and gives the entries today's paths. Another call
+  // begins a new walk.
   task<Result<void>> open(std::string prefix, std::string after, bool with_contents);
   // From then on, entries lack the ACL grants that were revoked after the job's time.
   task<Result<void>> read_revoked_grants();
   // The time that is read: the job's, or the bucket's last point if that is earlier.
   WallMicros at() const { return reader_->at(); }
+  const repository::SavedBucket& saved() const { return reader_->bucket(); }
   // nullopt at the end.
   task<Result<std::optional<repository::Entry>>> next();
   // The damage to the catalogue that was met since the last call.
@@ -51,6 +53,8 @@ class Pass {
   // go on. `read` gets the SHA-256 of the content. `target` and `yield` outlive the task.
   task<Result<bool>> load(const metadata::Bucket& target, repository::Entry entry, loader::Item item, Yield& yield,
                           std::string* read = nullptr) const;
+  // The whole content of a small entry. corrupt: it is damaged; after any other error the pass cannot go on.
+  task<Result<std::string>> read(repository::Entry entry) const;
   void fail(const repository::Entry& entry, std::string reason, Yield& yield) const;
 
  private:

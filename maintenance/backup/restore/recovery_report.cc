@@ -25,7 +25,7 @@ void report_differences(Tracker& tracker, const Source& source) {
     if (!source.is_own) report(Finding::PLAN_OMITTED, describe_tier_folders(source.newest));
     tracker.note(
         "never restored: root credentials, node settings, backup definitions, imports, edge caches, sessions, invitations, "
-        "reset links, recovery codes, unfinished uploads, change feeds, usage history, receipts and the audit log");
+        "reset links, recovery codes, unfinished uploads, change feeds, receipts and the audit log");
   }
   tracker.count(std::move(yield));
 }

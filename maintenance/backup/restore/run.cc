@@ -28,6 +28,7 @@
 #include "maintenance/backup/restore/recovery_report.h"
 #include "maintenance/backup/restore/space.h"
 #include "maintenance/backup/restore/tiered.h"
+#include "maintenance/backup/restore/usage_history.h"
 #include "maintenance/remotes/places.h"
 #include "metadata/level.h"
 
@@ -43,14 +44,18 @@ constexpr std::size_t kMatchesNamed = 5;
 std::vector<Phase> phases_of(const Job& job) {
   if (job.kind() == KIND_IN_PLACE) return {PHASE_SURVEY, PHASE_DELETIONS, PHASE_VERSIONS, PHASE_END};
   if (job.dry_run()) return {PHASE_SURVEY, PHASE_END};
-  if (job.progress().repeats()) return {PHASE_SURVEY, PHASE_BUCKETS, PHASE_VERSIONS, PHASE_LINKS, PHASE_TIERED, PHASE_END};
+  if (job.progress().repeats()) {
+    return {PHASE_SURVEY, PHASE_BUCKETS, PHASE_VERSIONS, PHASE_LINKS, PHASE_USAGE, PHASE_TIERED, PHASE_END};
+  }
   if (job.kind() == KIND_COPY) return {PHASE_SURVEY, PHASE_BUCKETS, PHASE_VERSIONS, PHASE_LINKS, PHASE_END};
-  return {PHASE_SURVEY, PHASE_ACCOUNTS, PHASE_BUCKETS, PHASE_VERSIONS, PHASE_LINKS, PHASE_TIERED, PHASE_KEY_STATES, PHASE_END};
+  return {PHASE_SURVEY, PHASE_ACCOUNTS, PHASE_BUCKETS,    PHASE_VERSIONS, PHASE_LINKS,
+          PHASE_USAGE,  PHASE_TIERED,   PHASE_KEY_STATES, PHASE_END};
 }
 
 Phase next_phase(const Job& job) {
   std::vector<Phase> phases = phases_of(job);
   if (job.progress().tiered_buckets().empty()) std::erase(phases, PHASE_TIERED);
+  if (!job.progress().has_usage()) std::erase(phases, PHASE_USAGE);
   const auto current = std::ranges::find(phases, job.progress().phase());
   GABION_CHECK(phases.end() - current > 1, "a running job is in one of its phases");
   return *(current + 1);
@@ -201,6 +206,7 @@ task<Result<void>> Run::run_phase(const Source& source) {
       Yield damage;
       for (const std::string& problem : source.damage) damage.fail("", "", problem);
       tracker_.count(std::move(damage));
+      tracker_.progress().set_has_usage(source.usage.has_value());
       notes = source.notes;
       if (job_.kind() == KIND_CLUSTER && !job_.progress().repeats()) report_differences(tracker_, source);
       break;
@@ -208,6 +214,7 @@ task<Result<void>> Run::run_phase(const Source& source) {
     case PHASE_ACCOUNTS: co_return co_await restore_configuration(source);
     case PHASE_BUCKETS: co_return co_await for_each_bucket(source, &Run::make_bucket);
     case PHASE_LINKS: co_return co_await link_disks(source);
+    case PHASE_USAGE: co_return co_await restore_usage(services_, tracker_, source);
     case PHASE_TIERED:
       CO_CHECK(co_await for_each_bucket(source, &Run::load_bucket));
       CO_CHECK(co_await link_disks(source));

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <limits>
 #include <map>
 #include <optional>
 #include <set>
@@ -18,6 +19,7 @@
 #include "maintenance/backup/restore/narrowing.h"
 #include "maintenance/backup/restore/rights.h"
 #include "maintenance/backup/restore/snapshot.h"
+#include "metadata/level.h"
 
 namespace gabion::backup::restore {
 namespace {
@@ -167,10 +169,30 @@ task<Result<void>> add_one_bucket(const Services& services, Source& source, cons
   co_return Result<void>();
 }
 
+// Only a cluster that takes the place of a lost one gets its usage history.
+task<Result<void>> add_usage(Source& source, const Job& job, metadata::Level level) {
+  if (job.kind() != KIND_CLUSTER || !job.tenant().empty() || source.is_own) co_return Result<void>();
+  const auto stored = co_await source.repository.bucket(repository::kUsageShelf);
+  if (!stored && stored.error().code != Errc::not_found) co_return stored.error();
+  std::string_view obstacle;
+  if (level < metadata::kLevelHosting) obstacle = "this cluster's upgrade is not finished";
+  if (job.merges()) obstacle = "this cluster is not empty";
+  if (!stored) obstacle = "the backup has none";
+  if (!obstacle.empty()) {
+    source.notes.push_back(fmt::format("usage history is not restored, as {}", obstacle));
+    co_return Result<void>();
+  }
+  source.usage = describe_bucket(stored->info.bucket(), &*stored, std::numeric_limits<WallMicros>::max());
+  if (!source.usage->problem.empty()) source.damage.push_back("the usage history: " + source.usage->problem);
+  if (source.usage->id.empty()) source.usage.reset();
+  co_return Result<void>();
+}
+
 // A restore in place would replace good data by old data, so it leaves such a bucket alone. Any other restores what there is.
 task<Result<void>> note_lost_commits(Source& source, const Job& job) {
   CO_TRY(const auto lost, co_await repository::find_lost_commits(source.repository));
   if (lost.contains(repository::kConfigShelf) && job.source().empty()) source.damage.push_back(lost.at(repository::kConfigShelf));
+  if (lost.contains(repository::kUsageShelf) && source.usage) source.damage.push_back(lost.at(repository::kUsageShelf));
   for (SourceBucket& bucket : source.buckets) {
     if (!lost.contains(bucket.id)) continue;
     CO_TRY(const repository::SavedBucket stored, co_await source.repository.bucket(bucket.id));
@@ -189,6 +211,10 @@ task<Result<void>> note_buckets_behind(Source& source, const Job& job) {
   CO_TRY(const auto all, co_await repository::read_behind(source.repository));
   std::map<std::string_view, const repository::Latest::Behind*> by_id;
   for (const repository::Latest::Behind& one : all) by_id[one.id()] = &one;
+  const repository::Latest::Behind* const usage = by_id[repository::kUsageShelf];
+  if (source.usage && usage != nullptr && source.usage->last_point < usage->due_us()) {
+    source.damage.push_back("the backup of the usage history was behind, so it ends at " + exact_date(source.usage->last_point));
+  }
   for (SourceBucket& bucket : source.buckets) {
     const repository::Latest::Behind* const behind = by_id[bucket.id];
     if (behind == nullptr || bucket.last_point >= behind->due_us()) continue;
@@ -362,6 +388,7 @@ task<Result<Source>> open_source(const Services& services, const Job& job, std::
     CO_CHECK(co_await add_one_bucket(services, source, job));
   }
   if (job.kind() == KIND_CLUSTER || job.kind() == KIND_COPY) note_unfinished_restores(source);
+  CO_CHECK(co_await add_usage(source, job, cluster.state.level()));
   CO_CHECK(co_await note_lost_commits(source, job));
   CO_CHECK(co_await note_buckets_behind(source, job));
   CO_CHECK(co_await add_destroyed_nodes(source, job));

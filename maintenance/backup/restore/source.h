@@ -39,6 +39,7 @@ struct Source {
   bool is_own = false;  // this cluster has made the backup
   Destroyed destroyed;
   std::vector<SourceBucket> buckets;  // by name, without those that were destroyed
+  std::optional<SourceBucket> usage;  // the usage history, if the job restores it
   std::vector<std::string> damage, notes;
   std::vector<SavedOrder> lifted;  // orders of this cluster that the job overrides
 };

@@ -201,7 +201,7 @@ def mistaken_expiry(server, *_):
 
 
 def damaged_pack(server, repository, *_):
-    pack = max(repository.path.glob("packs/*/*"), key=lambda path: path.stat().st_size)
+    pack = max(repository.path.glob("packs/*-*/*"), key=lambda path: path.stat().st_size)
     intact = pack.read_bytes()
     pack.write_bytes(intact[:5000] + bytes([intact[5000] ^ 1]) + intact[5001:])
     admin(server, "backup", "verify", "main", "--read", "100%", code=FAILED)

@@ -21,7 +21,8 @@ USAGE, NOT_FOUND, REFUSED, CONFLICT = 2, 4, 5, 6
 
 
 def files_of(repository):
-    return {path: path.stat().st_size for path in repository.path.rglob("*") if path.is_file()}
+    """Without those of the usage history, which every flush saves."""
+    return {path: path.stat().st_size for path in repository.path.rglob("*") if path.is_file() and path.parent.name != "usage"}
 
 
 def bytes_read(server):

@@ -126,7 +126,7 @@ def files_are_lost(world):
 
 def packs_are_cut_short(world):
     world.is_current()
-    for path in world.repository.path.glob("packs/*/*"):
+    for path in world.repository.path.glob("packs/*-*/*"):
         if world.rng.random() < 0.5:
             os.truncate(path, path.stat().st_size // 2)
 

@@ -20,13 +20,13 @@ def verify(server, *options, code=0):
 def fill(server, repository, bucket):
     """The name of the bucket's folders in the repository."""
     flush(server)
-    known = set(repository.path.glob("heads/*"))
+    known = set(repository.path.glob("heads/*-*"))
     must(server.s3().create_bucket(bucket))
     flush(server)
     for key in ("a", "b"):
         must(server.s3().put(bucket, key, os.urandom(SIZE)))
     flush(server)
-    (new,) = set(repository.path.glob("heads/*")) - known
+    (new,) = set(repository.path.glob("heads/*-*")) - known
     return new.name
 
 

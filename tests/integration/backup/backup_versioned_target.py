@@ -17,9 +17,9 @@ RETENTION = (b"<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEn
 
 
 def versions(s3, bucket, prefix):
-    """The keys of all versions and delete markers."""
+    """The keys of all versions and delete markers, without those of the usage history."""
     listing = succeeds(s3.request("GET", f"/{bucket}", query=[("versions", ""), ("prefix", prefix)]))
-    return re.findall(r"<Key>([^<]*)</Key>", listing.body.decode())
+    return [key for key in re.findall(r"<Key>([^<]*)</Key>", listing.body.decode()) if "/usage/" not in key]
 
 
 def body(directory):

@@ -86,14 +86,14 @@ def behind(directory):
         must(site.server.s3().create_bucket(bucket))
     computer = site.computer()
     flush(site.server)
-    (packs,) = site.repository.path.glob("packs/*")
+    (packs,) = site.repository.path.glob("packs/*-*")
     with sickness.of(packs, "full"):
         site.disk.put("lost", b"lost")
         computer.sync()
         pause(12)  # more than the usual lag
         at = moment()
         must(site.server.s3().put("app", "log", b"later"))
-        wait_until(lambda: len(list(site.repository.path.glob("packs/*/*"))) > 1, 30, "the other bucket is saved")
+        wait_until(lambda: len(list(site.repository.path.glob("packs/*-*/*"))) > 1, 30, "the other bucket is saved")
         pause(3)
         site.replace_server()
     shown = site.repository.restore(site.server, "--at", at, "--yes", "--wait", code=JOB_FAILED).stdout
@@ -113,7 +113,7 @@ def large_object(directory):
     size, sent, reached = 250 * MIB, [], threading.Event()
 
     def count(exchange):
-        if exchange.command == "PUT" and "/packs/" in exchange.target:
+        if exchange.command == "PUT" and "/packs/" in exchange.target and "/usage/" not in exchange.target:
             pause(1)
             sent.append(len(exchange.body))
             if len(sent) == 3:

@@ -53,10 +53,10 @@ def held_rules_are_backed_up(site):
 
 def recover_without_one_file(site):
     site.disk.fill(GOOD)
-    intact = {pack.name for pack in site.last_backup().path.glob("packs/*/*")}
+    intact = {pack.name for pack in site.last_backup().path.glob("packs/*-*/*")}
     site.disk.put("same", b"newest")
     damaged = site.last_backup()
-    for pack in damaged.path.glob("packs/*/*"):
+    for pack in damaged.path.glob("packs/*-*/*"):
         if pack.name not in intact:
             pack.unlink()
     site.recover(damaged, code=10)

@@ -121,7 +121,7 @@ def second_recovery(new, far, repository, directory):
 
 
 def damaged_repository(repository, directory):
-    pack = max((repository.path / "packs").rglob("*"), key=lambda path: path.stat().st_size)
+    pack = max(repository.path.glob("packs/*-*/*"), key=lambda path: path.stat().st_size)
     content = pack.read_bytes()
 
     def check_failures(server, *how):

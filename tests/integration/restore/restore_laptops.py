@@ -35,7 +35,7 @@ def closed_until_complete(site):
     site.destroy_disk()
     refused = admin(site.server, *IN_PLACE, then, "--undelete", "--key", "same", code=2)
     check("--to" in refused.stderr, f"a part of a deleted disk: {refused.stderr}")
-    with stalled(next(site.repository.path.glob("packs/*/*"))):
+    with stalled(next(site.repository.path.glob("packs/*-*/*"))):
         admin(site.server, *IN_PLACE, then, "--undelete")
         check_closed(site, laptop)
         site.server.kill()
@@ -51,7 +51,7 @@ def cancelling_opens(site):
     laptop, then = site.computer(), site.point()
     site.disk.put("same", b"other")
     site.disk.must("DELETE", "history", all="true")
-    with stalled(min(site.repository.path.glob("packs/*/*"), key=lambda pack: pack.stat().st_mtime)):
+    with stalled(min(site.repository.path.glob("packs/*-*/*"), key=lambda pack: pack.stat().st_mtime)):
         admin(site.server, *IN_PLACE, then)
         check_closed(site, laptop)
         admin(site.server, "backup", "restore", "--cancel", "R-1")
@@ -183,10 +183,10 @@ def new_address(site):
 def incomplete_restore(site):
     site.disk.fill(GOOD)
     node, stale = site.disk.entry("same")["id"], site.computer()
-    intact = {pack.name for pack in site.last_backup().path.glob("packs/*/*")}
+    intact = {pack.name for pack in site.last_backup().path.glob("packs/*-*/*")}
     site.disk.put("same", b"newest")
     laptop, backup = site.computer(), site.last_backup()
-    for pack in backup.path.glob("packs/*/*"):
+    for pack in backup.path.glob("packs/*-*/*"):
         if pack.name not in intact:
             pack.unlink()
     site.recover(backup, code=10)

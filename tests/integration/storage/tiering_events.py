@@ -102,7 +102,7 @@ def backup_and_replication(server, far, _):
     repository.add(server)
 
     def size():
-        return sum(path.stat().st_size for path in repository.path.rglob("*") if path.is_file())
+        return sum(path.stat().st_size for path in repository.path.rglob("*") if path.is_file() and path.parent.name != "usage")
 
     before = size()
     set_rule(s3, "late")

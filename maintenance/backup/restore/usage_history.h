@@ -1,0 +1,12 @@
+// Gives a recovered cluster the usage history of the lost one: see docs/design/restore.md.
+#pragma once
+
+#include "maintenance/backup/restore/source.h"
+#include "maintenance/backup/restore/tracker.h"
+
+namespace gabion::backup::restore {
+
+// Continues from the tracker's progress, and can be repeated. The arguments outlive the task.
+task<Result<void>> restore_usage(const Services& services, Tracker& tracker, const Source& source);
+
+}  // namespace gabion::backup::restore
