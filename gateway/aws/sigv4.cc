@@ -148,8 +148,15 @@ S3Result<Authentication> verify(const SignedRequest& request, const Claim& claim
   if (verified || verified.error().code != &kSignatureDoesNotMatch) return verified;
   const std::string as_sent = canonical_request(request.head, request.target, claim.signed_headers, claim.payload_hash,
                                                 claim.left_out, ValueOrder::as_sent);
-  if (as_sent != canonical) {
-    auto again = verify_text(request, claim, string_to_sign(claim.timestamp, claim.scope, as_sent), std::move(out));
+  // curl 7 and botocore sign the path of a given URL as it is, and a Location may have a colon or an encoded slash.
+  const std::string_view path = request.target.raw_path;
+  std::string with_sent_path = canonical;
+  if (path.find(':') != std::string_view::npos || path.find("%2F") != std::string_view::npos) {
+    with_sent_path.replace(request.head.method.size() + 1, canonical_path(request.target).size(), path);
+  }
+  for (const std::string_view other : {std::string_view(as_sent), std::string_view(with_sent_path)}) {
+    if (other == canonical) continue;
+    auto again = verify_text(request, claim, string_to_sign(claim.timestamp, claim.scope, other), out);
     if (again || again.error().code != &kSignatureDoesNotMatch) return again;
   }
   // Browsers send cookies to every port of a host: a page in anybody's bucket could read the console's in this answer.

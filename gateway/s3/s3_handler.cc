@@ -7,6 +7,7 @@
 #include "gateway/s3/control.h"
 #include "gateway/s3/header_rules.h"
 #include "gateway/s3/health.h"
+#include "gateway/s3/locations.h"
 #include "gateway/s3/presigned_exchange.h"
 #include "gateway/s3/request_payment.h"
 #include "gateway/s3/respond.h"
@@ -130,6 +131,7 @@ task<S3Result<>> S3Handler::serve(Request& request, FormUpload* form, PresignedE
   if (request.head.find("origin")) co_await allow_cross_origin(service_, request);
   CO_CHECK(admitted);
   set_payer_header(request);
+  if (form) form->set_location(object_location(request));
   co_return co_await request.route->run(service_, request);
 }
 

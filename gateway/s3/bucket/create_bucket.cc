@@ -6,6 +6,7 @@
 #include "gateway/s3/access.h"
 #include "gateway/s3/acl_request.h"
 #include "gateway/s3/configuration.h"
+#include "gateway/s3/locations.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/owner.h"
 #include "gateway/s3/request_bodies.h"
@@ -89,7 +90,7 @@ task<S3Result<>> create_bucket(const Service& service, Request& request) {
     request.bucket.record = std::move(existing);
   }
   request.exchange.set_header("x-amz-bucket-arn", bucket_arn(request.target.bucket));
-  request.exchange.set_header("Location", "/" + name);
+  request.exchange.set_header("Location", bucket_location(request));
   co_await request.exchange.respond(200, {});
   co_return S3Result<>();
 }

@@ -8,6 +8,7 @@
 #include "gateway/s3/disk_headers.h"
 #include "gateway/s3/encryption.h"
 #include "gateway/s3/lifecycle_dates.h"
+#include "gateway/s3/locations.h"
 #include "gateway/s3/locks.h"
 #include "gateway/s3/object_headers.h"
 #include "gateway/s3/operations.h"
@@ -68,18 +69,9 @@ S3Result<> check_as_begun(const Request& request, const metadata::Upload& upload
   return {};
 }
 
-std::string location(const Request& request) {
-  const std::string scheme = request.head.encrypted ? "https://" : "http://";
-  std::string out = scheme + std::string(request.head.get("host"));
-  if (!request.target.virtual_host) out.append("/").append(request.target.bucket);
-  out.append("/");
-  percent_append(out, request.target.key, Slash::keep);
-  return out;
-}
-
 std::string to_xml(const Request& request, const metadata::Version& version) {
   XmlWriter xml("CompleteMultipartUploadResult");
-  xml.text("Location", location(request));
+  xml.text("Location", object_location(request));
   xml.text("Bucket", request.target.bucket);
   xml.text("Key", request.target.key);
   xml.text("ETag", quoted_etag(etag_text(version)));

@@ -192,8 +192,6 @@ task<Result<void>> FormUpload::respond(int status, std::string body) {
 }
 
 task<Result<void>> FormUpload::respond_stored() {
-  std::string location = head_.encrypted ? "https://" : "http://";
-  location.append(head_.get("host")).append(head_.target);
   std::string next(fields_.get(fields_.find("success_action_redirect") ? "success_action_redirect" : "redirect"));
   if (is_web_address(next)) {
     const std::string fragment = next.substr(std::min(next.find('#'), next.size()));
@@ -205,11 +203,11 @@ task<Result<void>> FormUpload::respond_stored() {
     inner_.set_header("Location", http::sanitize_header_value(next + fragment));
     co_return co_await inner_.respond(303, {});
   }
-  inner_.set_header("Location", http::sanitize_header_value(location));
+  inner_.set_header("Location", http::sanitize_header_value(location_));
   const std::string_view wanted = fields_.get("success_action_status");
   if (wanted != "201") co_return co_await inner_.respond(wanted == "200" ? 200 : 204, {});
   XmlWriter xml("PostResponse", XmlWriter::Namespace::none);
-  xml.text("Location", location);
+  xml.text("Location", location_);
   xml.text("Bucket", bucket_);
   xml.text("Key", key_);
   xml.text("ETag", etag_);

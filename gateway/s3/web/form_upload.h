@@ -30,6 +30,8 @@ class FormUpload final : public http::RelayedExchange {
   S3Result<> take_fields(const std::vector<std::string>& domains);
   // Who sent the form, and whether the policy that he signed allows it. Nobody, when there is no policy.
   S3Result<Authentication> authenticate(const CredentialSource& credentials, const AuthConfig& config, WallMicros now);
+  // The URL of the object, for the response to a success.
+  void set_location(std::string url) { location_ = std::move(url); }
   // Why the file was refused while it was read; what reads it learns only that it ended.
   const std::optional<S3Error>& failure() const { return failure_; }
 
@@ -46,7 +48,7 @@ class FormUpload final : public http::RelayedExchange {
   FormParser parser_;
   http::RequestHead head_;
   http::RequestHead fields_;  // with ${filename} put in
-  std::string bucket_, key_, etag_;
+  std::string bucket_, key_, etag_, location_;
   ByteView input_;  // of the last read, not yet taken
   LengthRange length_;
   std::uint64_t size_ = 0;

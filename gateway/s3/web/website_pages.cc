@@ -185,10 +185,16 @@ WebsiteDomains parse_website_domains(const std::vector<std::string>& entries) {
 }
 
 std::optional<std::string> website_bucket(std::string_view host, const WebsiteDomains& domains) {
+  // The longest domain decides, as one tenant's may be below another's.
+  std::optional<std::string> out;
+  std::size_t shortest = host.size();
   for (const auto& [tenant, names] : domains) {
-    if (const auto bucket = bucket_of_host(host, names)) return tenant + ":" + *bucket;
+    const auto bucket = bucket_of_host(host, names);
+    if (!bucket || bucket->size() >= shortest) continue;
+    shortest = bucket->size();
+    out = tenant + ":" + *bucket;
   }
-  return std::nullopt;
+  return out;
 }
 
 task<S3Result<>> answer_from_website(const Service& service, Request& request, std::string bucket) {

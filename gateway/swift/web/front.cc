@@ -123,6 +123,9 @@ task<void> Front::serve_remapped(http::Exchange& exchange, std::string root) {
       const std::string_view location = reply.get(name);
       if (location.starts_with(root + "/") && !location.starts_with(root + "//")) {
         reply.set(name, std::string(location.substr(root.size())));
+      } else if (location.starts_with(std::string("/v1/").append(kAccountPrefix))) {
+        // At this host, the path would name an object below the root.
+        reply.set(name, services_.site.unmapped_url(exchange.head()).append(location));
       }
     }
     return true;

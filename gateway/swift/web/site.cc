@@ -13,6 +13,15 @@ std::string Site::base_url(const http::RequestHead& head) const {
   return std::string(head.encrypted ? "https://" : "http://").append(head.get("host"));
 }
 
+std::string Site::unmapped_url(const http::RequestHead& head) const {
+  if (!url.empty()) return url;
+  const std::string host = to_lower(head.get("host"));
+  const std::string name = host.substr(0, host.find(':'));
+  const auto own = std::ranges::find_if(domains, [&](const std::string& each) { return name.ends_with("." + to_lower(each)); });
+  const std::string& domain = own != domains.end() ? *own : domains.front();  // an alias is below none of them
+  return (head.encrypted ? "https://" : "http://") + domain + host.substr(name.size());
+}
+
 std::optional<std::string> Site::remap(std::string_view host) const {
   auto path = remap_name(host);
   return path || cnames == nullptr ? path : remap_name(cnames->target_of(host));

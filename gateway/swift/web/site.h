@@ -19,6 +19,8 @@ struct Site {
 
   // "https://s3.example.com": `url`, or else where the client sent this request.
   std::string base_url(const http::RequestHead& head) const;
+  // For a request to a remapped host, where whole paths of the API are served: `url`, or else the host's domain.
+  std::string unmapped_url(const http::RequestHead& head) const;
   // The encoded path that a host below one of `domains` stands for: "/v1/AUTH_acme/photos" for photos.acme.DOMAIN, and
   // "/v1/AUTH_acme" for acme.DOMAIN. The account may also be written AUTH_acme or auth-acme.
   std::optional<std::string> remap_name(std::string_view host) const;

@@ -11,7 +11,7 @@ TEST_CASE("a bucket is created once, found, and deleted when it is empty") {
   CHECK(world.send("HEAD", "/bucket").status == 404);
   const Answer created = world.send("PUT", "/bucket");
   CHECK(created.status == 200);
-  CHECK(created.header("Location") == "/bucket");
+  CHECK(created.header("Location") == "/acme:bucket");
   const Answer again = world.put("/bucket");
   CHECK(again.status == 409);
   CHECK(again.code() == "BucketAlreadyOwnedByYou");
@@ -125,7 +125,7 @@ TEST_CASE("where operators want it, one's own bucket can be created again if tha
   world.put("/bucket/key", "text");
   const Answer again = world.put("/bucket", "", {{"x-amz-acl", "private"}});
   CHECK(again.status == 200);
-  CHECK(again.header("Location") == "/bucket");
+  CHECK(again.header("Location") == "/acme:bucket");
   CHECK(world.get("/bucket/key").body == "text");
   CHECK(world.put("/bucket", "", {{"x-amz-bucket-object-lock-enabled", "true"}}).status == 409);
   CHECK(world.put("/bucket", "", {{"x-amz-acl", "public-read"}}).status == 409);

@@ -56,7 +56,7 @@ TEST_CASE("parts become one object with its tag, metadata and part numbers") {
   const std::string md5s = md5(as_bytes(kBig)) + md5(as_bytes("tail"));
   const std::string etag = hex_encode(as_bytes(md5(as_bytes(md5s)))) + "-2";
   CHECK(done.element("ETag") == "&quot;" + etag + "&quot;");
-  CHECK(done.element("Location") == "http://s3.example.com/bucket/key");
+  CHECK(done.element("Location") == "http://s3.example.com/acme:bucket/key");
   CHECK(done.element("Key") == "key");
 
   const Answer get = world.get("/bucket/key", {{"x-amz-checksum-mode", "ENABLED"}});

@@ -139,14 +139,14 @@ TEST_CASE("a form says how its success is answered") {
   const Answer plain = post({});
   CHECK(plain.status == 204);
   CHECK(plain.header("ETag") == "\"1cb251ec0d568de6a929b520c4aed8d1\"");
-  CHECK(plain.header("Location") == "http://s3.example.com/box/a%20b/%C3%BC");
+  CHECK(plain.header("Location") == "http://s3.example.com/acme:box/a%20b/%C3%BC");
   CHECK(post({{"success_action_status", "200"}}).status == 200);
   CHECK(post({{"success_action_status", "404"}}).status == 204);
   const Answer created = post({{"success_action_status", "201"}});
   CHECK(created.status == 201);
   CHECK(created.element("Bucket") == "box");
   CHECK(created.element("Key") == "a b/ü");
-  CHECK(created.element("Location") == "http://s3.example.com/box/a%20b/%C3%BC");
+  CHECK(created.element("Location") == "http://s3.example.com/acme:box/a%20b/%C3%BC");
   CHECK(created.element("ETag") == "&quot;1cb251ec0d568de6a929b520c4aed8d1&quot;");
   const Answer redirected = post({{"success_action_redirect", "https://example.com/done?x=1"}});
   CHECK(redirected.status == 303);
