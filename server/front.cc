@@ -12,6 +12,7 @@
 #include "server/front/edge_front.h"
 #include "server/front/leading_slash.h"
 #include "server/front/node_setup.h"
+#include "server/front/s3_url.h"
 #include "server/jobs/ldap_sync.h"
 #include "server/local/liveness.h"
 #include "server/tls/redirect.h"
@@ -78,8 +79,9 @@ backup::Backups& Front::add_jobs(OutageAlarm& outage) {
 
 void Front::add_admin_parts(backup::Backups& backups) {
   storage_.administer_disks(objects_.layer(), links_->links(), people_);
+  const auto s3_url = [this] { return s3_port_url(config_, port()); };
   storage_.add_admin_part(services_.make<BucketsApi>(BucketsApi::Needs{
-      storage_.metadata(), storage_.tenancy().accounts(), objects_.layer(), storage_.blocks().core().deps.placement}));
+      storage_.metadata(), storage_.tenancy().accounts(), objects_.layer(), storage_.blocks().core().deps.placement, s3_url}));
   const auto setup = node_setup_reporter(config_, storage_.secrets(), links_->previews(), storage_.growing_caches());
   storage_.add_admin_part(services_.make<DoctorApi>(
       DoctorApi::Needs{storage_.cluster_control(), storage_.ask_other_node(), backups, storage_.clock(), setup,

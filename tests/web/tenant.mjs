@@ -186,9 +186,23 @@ async function corsAndPolicyEditsKeepEverythingElse() {
   const anonymous = async (key) => (await fetch(`${given.s3}/acme:site/${key}`)).status;
   assert.deepEqual([await anonymous("pub*/a"), await anonymous("public/a")], [200, 403]);
   await client(given.auditor).s3("PUT", "site/inbox/a", "x");
+  await page.getByRole("link", { name: "General" }).click();
+  await shows(page, "This bucket is public");
+  await shows(page, `${given.s3}/acme:site/`);
+  await inspect(page, "tenant-public-bucket");
+  await go(page, "/tenant/buckets");
+  await page
+    .getByRole("row", { name: /^site / })
+    .getByText("Public", { exact: true })
+    .waitFor();
+  await inspect(page, "tenant-public-in-list");
+  await go(page, "/tenant/buckets/site?tab=access");
   await page.getByLabel("Ignore public access that the policy grants").check();
   await press(card(page, "Block public access"), "Save");
   await eventually(() => anonymous("pub*/a"), 403);
+  await page.getByRole("link", { name: "General" }).click();
+  await shows(page, "arn:aws:s3:::site");
+  await eventually(() => page.getByText(/This bucket is public|Public address/).count(), 0);
 }
 
 async function quotaEditsKeepOtherLimits() {

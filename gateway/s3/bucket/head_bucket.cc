@@ -8,6 +8,7 @@
 #include "common/text.h"
 #include "gateway/s3/operations.h"
 #include "gateway/objects/disk_restore.h"
+#include "gateway/objects/public_buckets.h"
 #include "gateway/objects/stamp.h"
 #include "gateway/s3/owner.h"
 #include "gateway/s3/replication.h"
@@ -34,6 +35,9 @@ task<S3Result<>> head_bucket(const Service& service, Request& request) {
     request.exchange.set_header("x-gabion-objects", std::to_string(sizes.front().objects));
     CO_TRY(const auto upload_bytes, co_await service.buckets.upload_bytes(request, bucket));
     request.exchange.set_header("x-gabion-upload-bytes", std::to_string(upload_bytes.front()));
+    if (objects::is_public_bucket(request.bucket)) {
+      request.exchange.set_header("x-gabion-public-path", objects::visitor_path(request.bucket.record));
+    }
   }
   if (request.head.find(objects::kAskStampHeader) != nullptr) {
     const objects::Stamp stamp = objects::stamp_of(request.version_ids, request.bucket.record.id(), metadata::Version());

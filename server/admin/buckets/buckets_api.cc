@@ -8,6 +8,7 @@
 
 #include "common/encoding.h"
 #include "gateway/iam/accounts.h"
+#include "gateway/objects/public_buckets.h"
 #include "gateway/objects/versions.h"
 #include "server/admin/buckets/inspection_documents.h"
 #include "server/admin/buckets/locate.h"
@@ -82,7 +83,10 @@ task<Result<doc::BucketInfo>> describe_named_bucket(BucketsCall& request, std::s
   if (!found) co_return Error(Errc::not_found, fmt::format("tenant {} has no bucket named '{}'", request.tenant(), name));
   std::vector<metadata::Bucket> records(1, found->record);
   const auto described = co_await describe_buckets(request, std::move(records));
-  co_return described.front();
+  doc::BucketInfo out = described.front();
+  out.public_ = objects::is_public_bucket(*found);
+  if (*out.public_) out.url = request.needs.s3_url() + objects::visitor_path(found->record);
+  co_return out;
 }
 
 task<Result<doc::BucketList>> list_tenant_buckets(BucketsCall& request) {

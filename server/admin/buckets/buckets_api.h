@@ -2,6 +2,10 @@
 // never reads the content of an object. Thread-safe; what it is made from outlives it.
 #pragma once
 
+#include <functional>
+#include <string>
+#include <utility>
+
 #include "server/admin/admin_part.h"
 
 namespace gabion::metadata {
@@ -26,8 +30,9 @@ class BucketsApi final : public AdminPart {
     gateway::iam::Accounts& accounts;
     const gateway::objects::Layer& layer;
     const gateway::data::Placement& placement;
+    std::function<std::string()> s3_url;  // without a final slash; empty if it is not known
   };
-  explicit BucketsApi(Needs needs) : needs_(needs) {}
+  explicit BucketsApi(Needs needs) : needs_(std::move(needs)) {}
 
   AdminRoutes routes() override;
   // Whether a POST to the path changes nothing.

@@ -20,9 +20,12 @@ struct BucketInfo {
   std::vector<std::string> settings;            // the kinds of configuration that it has
   std::optional<std::uint64_t> objects, bytes;  // of current versions; absent until an upgrade has counted them
   std::optional<std::uint64_t> upload_bytes;    // of unfinished uploads
+  std::optional<bool> public_;                  // only in the answer about one bucket
+  std::optional<std::string> url;               // of a public bucket: a key is appended to it
 };
 BOOST_DESCRIBE_STRUCT(BucketInfo, (),
-                      (name, tenant, type, created, versioning, object_lock, settings, objects, bytes, upload_bytes))
+                      (name, tenant, type, created, versioning, object_lock, settings, objects, bytes, upload_bytes, public_,
+                       url))
 
 struct BucketList {
   std::vector<BucketInfo> items;

@@ -37,13 +37,16 @@ export interface BucketUsage {
   objects: number;
   /** Of unfinished uploads, which `bytes` does not include. */
   uploadBytes: number;
+  /** Of a public bucket: the path on the S3 port that a key is appended to. */
+  publicPath: string | null;
 }
 
-/** What a bucket or disk stores. Needs s3:ListBucket. */
+/** What a bucket or disk stores, and whether it is public. Needs s3:ListBucket. */
 export async function bucketUsage(bucket: string, signal?: AbortSignal): Promise<BucketUsage> {
   const { headers } = await s3("HEAD", bucket, { headers: { "x-gabion-usage": "true" }, signal });
   const count = (name: string) => Number(headers.get(`x-gabion-${name}`));
-  return { bytes: count("bytes"), objects: count("objects"), uploadBytes: count("upload-bytes") };
+  const publicPath = headers.get("x-gabion-public-path");
+  return { bytes: count("bytes"), objects: count("objects"), uploadBytes: count("upload-bytes"), publicPath };
 }
 
 export type Presign = {

@@ -7,7 +7,12 @@ import { orElse } from "../shared";
 import { element, field, ifUnchanged, readSetting, readXml, writeSetting } from "./configuration";
 import { t } from "./texts";
 
-export function BucketPolicy({ bucket }: { bucket: string }) {
+interface Props {
+  bucket: string;
+  onChange: () => void;
+}
+
+export function BucketPolicy({ bucket, onChange }: Props) {
   const policy = useLoad(
     async (signal) => {
       const [reply, status] = await Promise.all([
@@ -23,7 +28,7 @@ export function BucketPolicy({ bucket }: { bucket: string }) {
     const save = (document: string) => writeSetting(bucket, "policy", document, ifUnchanged(reply));
     await editPolicy({ title: t("policy"), kind: "bucket", bucket, read: () => Promise.resolve(reply?.text ?? ""), save });
   };
-  const edit = () => void attempt(openEditor).then(policy.reload);
+  const edit = () => void attempt(openEditor).then(policy.reload).then(onChange);
   const remove = () =>
     void confirm({
       title: t("deletePolicy"),
@@ -31,7 +36,9 @@ export function BucketPolicy({ bucket }: { bucket: string }) {
       submit: common("delete"),
       danger: true,
       action: () => writeSetting(bucket, "policy", "", ifUnchanged(policy.data?.reply)),
-    }).then(policy.reload);
+    })
+      .then(policy.reload)
+      .then(onChange);
   const exists = !!policy.data?.text;
   const actions = policy.data && (
     <>
@@ -58,12 +65,13 @@ export function BucketPolicy({ bucket }: { bucket: string }) {
 const SWITCHES = ["BlockPublicPolicy", "RestrictPublicBuckets", "BlockPublicAcls", "IgnorePublicAcls"] as const;
 type Block = Record<(typeof SWITCHES)[number], boolean>;
 
-function BlockForm({ bucket, block }: { bucket: string; block: Block }) {
+function BlockForm({ bucket, block, onChange }: Props & { block: Block }) {
   const [draft, bind] = useDraft(block);
   const save = async () => {
     const fields = SWITCHES.map((name) => field(name, draft[name]));
     await writeSetting(bucket, "publicAccessBlock", element("PublicAccessBlockConfiguration", ...fields));
     toast(common("saved"));
+    onChange();
   };
   return (
     <Form submit={common("save")} onSubmit={save}>
@@ -76,7 +84,7 @@ function BlockForm({ bucket, block }: { bucket: string; block: Block }) {
   );
 }
 
-export function PublicAccessBlock({ bucket }: { bucket: string }) {
+export function PublicAccessBlock({ bucket, onChange }: Props) {
   const loaded = useLoad(
     async (signal) => {
       const root = await readXml(bucket, "publicAccessBlock", signal);
@@ -86,7 +94,7 @@ export function PublicAccessBlock({ bucket }: { bucket: string }) {
   );
   return (
     <Card title={t("block")} subtitle={t("blockHint")}>
-      <Loaded of={loaded}>{(block) => <BlockForm bucket={bucket} block={block} />}</Loaded>
+      <Loaded of={loaded}>{(block) => <BlockForm {...{ bucket, block, onChange }} />}</Loaded>
     </Card>
   );
 }

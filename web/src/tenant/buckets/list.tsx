@@ -1,7 +1,7 @@
 import { Cylinder, Plus } from "lucide";
 import { useState } from "preact/hooks";
 import { disk } from "../../api/disk";
-import { bucketUsage, s3, s3Xml } from "../../api/s3";
+import { type BucketUsage, bucketUsage, s3, s3Xml } from "../../api/s3";
 import { server } from "../../api/session";
 import { xmlAll, xmlText } from "../../api/xml";
 import type * as Disk from "../../generated/disk";
@@ -34,7 +34,10 @@ async function listBuckets(signal: AbortSignal) {
     const name = xmlText(bucket, "Name");
     const title = disks.get(name);
     const label = title && title !== name ? `${title} (${name})` : name;
-    return { name, label, created: xmlText(bucket, "CreationDate"), disk: disks.has(name) };
+    // Two cells of a row share one request, which is sent when the row is shown.
+    let asked: Promise<BucketUsage> | undefined;
+    const usage = () => (asked ??= bucketUsage(name, signal));
+    return { name, label, created: xmlText(bucket, "CreationDate"), disk: disks.has(name), usage };
   });
 }
 
@@ -74,8 +77,18 @@ function NewBucket({ onClose }: { onClose: () => void }) {
   );
 }
 
-function Stored({ bucket }: { bucket: string }) {
-  const { data, error } = useLoad((signal) => bucketUsage(bucket, signal), [bucket]);
+function Kind({ disk, usage }: { disk: boolean; usage: () => Promise<BucketUsage> }) {
+  const { data } = useLoad(usage, [usage]);
+  return (
+    <>
+      <Badge tone={disk ? "info" : undefined}>{t(disk ? "disk" : "bucket")}</Badge>{" "}
+      {data?.publicPath && <Badge tone="warning">{t("publicBadge")}</Badge>}
+    </>
+  );
+}
+
+function Stored({ usage }: { usage: () => Promise<BucketUsage> }) {
+  const { data, error } = useLoad(usage, [usage]);
   if (!data) return <>{error ? "–" : "…"}</>;
   return (
     <>
@@ -103,9 +116,9 @@ export function BucketList() {
         link={({ name, label }) => <LinkTo part="buckets" {...{ name, label }} />}
         of={buckets}
         columns={[
-          { title: t("kind"), cell: ({ disk }) => <Badge tone={disk ? "info" : undefined}>{t(disk ? "disk" : "bucket")}</Badge> },
+          { title: t("kind"), cell: ({ disk, usage }) => <Kind disk={disk} usage={usage} /> },
           createdColumn(),
-          { title: t("stored"), kind: "number", cell: ({ name }) => <Stored bucket={name} /> },
+          { title: t("stored"), kind: "number", cell: ({ usage }) => <Stored usage={usage} /> },
         ]}
         empty={
           <Empty icon={Cylinder} title={t("noBuckets")}>

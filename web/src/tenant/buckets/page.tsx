@@ -2,7 +2,7 @@ import { FolderOpen, Trash2 } from "lucide";
 import { WithEndpoint } from "../../account/endpoint";
 import { bucketUsage, s3 } from "../../api/s3";
 import { server } from "../../api/session";
-import { Button, Card, Copyable, Facts, Loaded, Page, Stat } from "../../kit";
+import { Button, Card, Copyable, Facts, Loaded, Notice, Page, Stat } from "../../kit";
 import { common, confirm, formatBytes, formatNumber, href, navigate, toast, useLoad } from "../../kit";
 import { LimitsCard } from "../limits";
 import { Sections, explained, mayViewUsage, orElse, pageOf } from "../shared";
@@ -32,6 +32,13 @@ async function deleteBucket(name: string) {
   navigate(pageOf("buckets"), true);
 }
 
+const PublicAddress = ({ url }: { url: string }) => (
+  <>
+    <Copyable text={url} />
+    <div class="muted small">{t("publicAddressHint")}</div>
+  </>
+);
+
 export function BucketPage({ name }: { name: string }) {
   const bucket = useLoad(
     async (signal) => {
@@ -58,6 +65,7 @@ export function BucketPage({ name }: { name: string }) {
         {({ stored, disk }) => {
           const general = (
             <>
+              {stored?.publicPath && <Notice tone="warning">{t("publicNotice")}</Notice>}
               {stored && (
                 <div class="columns narrow">
                   <Stat label={t("stored")} value={formatBytes(stored.bytes)} />
@@ -76,6 +84,7 @@ export function BucketPage({ name }: { name: string }) {
                         [t("endpoint"), <Copyable text={url} />],
                         [t("region"), <Copyable text={server.value!.region} />],
                         ["ARN", <Copyable text={`arn:aws:s3:::${name}`} />],
+                        !!stored?.publicPath && [t("publicAddress"), <PublicAddress url={url + stored.publicPath} />],
                       ]}
                     />
                   )}
@@ -83,11 +92,12 @@ export function BucketPage({ name }: { name: string }) {
               </Card>
             </>
           );
+          const access = { bucket: name, onChange: bucket.reload };
           return (
             <Sections
               sections={[
                 ["general", t("general"), general],
-                ["access", t("access"), [<BucketPolicy bucket={name} />, <PublicAccessBlock bucket={name} />]],
+                ["access", t("access"), [<BucketPolicy {...access} />, <PublicAccessBlock {...access} />]],
                 ["lifecycle", t("lifecycle"), <Lifecycle bucket={name} disk={disk} />],
                 ["cors", t("cors"), <Cors bucket={name} />],
                 !disk && ["replication", t("replication"), <Replication bucket={name} />],

@@ -103,6 +103,13 @@ export const t = defineTexts({
   deletePolicy: ["Delete the bucket policy?", "删除存储桶策略？"],
   deletePolicyHint: ["The access that it grants ends, and so do its denials.", "该策略授予的访问和设置的拒绝都将失效。"],
   public: ["The bucket's policy or ACL grants public access.", "此存储桶的策略或 ACL 授予了公开访问权限。"],
+  publicBadge: ["Public", "公开"],
+  publicNotice: [
+    "This bucket is public: a policy or ACL gives everyone access to it, or to a part of it.",
+    "此存储桶是公开的：策略或 ACL 允许任何人访问其全部或部分内容。",
+  ],
+  publicAddress: ["Public address", "公开地址"],
+  publicAddressHint: ["Add an object's key to get its URL.", "在后面加上对象的键，即为该对象的 URL。"],
   block: ["Block public access", "阻止公开访问"],
   blockHint: ["These settings win over the policy and ACLs.", "这些设置优先于策略和 ACL。"],
   BlockPublicPolicy: ["Refuse new public policies", "拒绝新的公开策略"],
