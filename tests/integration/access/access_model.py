@@ -1,7 +1,7 @@
 """Rights follow the data. A user takes random steps through every protocol and indirect feature, while the owner works on the
 same files and changes the user's rights. After each step, access_invariants.py compares what happened with what the model in
 access_rights.py lets the user do directly. access_minio.py does the same for MinIO's admin API, once for each server,
-and access_operator.py for operators.
+access_operator.py for operators, access_admin_keys.py for admin keys, and access_states.py for read-only and suspended tenants.
 
 Each seed is one round with a new tenant, and every fourth has one with shared folders and one of access_people.py.
 GABION_ACCESS_SEEDS chooses them, as in "7" or "3,100-199", and GABION_ACCESS_STEPS the length of a round.
@@ -13,9 +13,11 @@ import random
 import shutil
 from collections import Counter
 
+import access_admin_keys
 import access_minio
 import access_operator
 import access_people
+import access_states
 import access_steps_disk
 import access_steps_owner
 import access_steps_s3
@@ -161,10 +163,12 @@ def main(directory):
     with Server(directory / "operated", drives=1) as server:
         server.arguments += ["--web-url", server.endpoint]
         access_operator.play(server.restart(), random.Random(seeds[0]))
+        access_admin_keys.play(server)
     for first in range(0, len(seeds), ROUNDS_PER_SERVER):
         near = Server(directory / "near", drives=1, arguments=["--backup-interval", "3600"])
         with near, Server(directory / "far", drives=1) as far:
             access_minio.play(near, random.Random(seeds[first]))
+            access_states.play(World(near, far, "states"), random.Random(seeds[first]), STEPS)
             Repository(near.directory).add(near)
             for seed in seeds[first : first + ROUNDS_PER_SERVER]:
                 say(f"seed {seed}")

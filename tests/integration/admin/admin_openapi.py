@@ -54,10 +54,18 @@ def tenants(api, _tenant):
     api("CreateTenant", name="brief", email="it@brief.example", shareNamesWith="acme")
     api("ChangeTenant", "brief", email="ops@brief.example", blockPublicAccess=True)
     api("SetDefaultClass", "brief", storageClass="STANDARD")
+    check_equal(api("RestrictTenant", "brief")["state"], "read-only", "a restricted tenant")
     check_equal(api("SuspendTenant", "brief")["state"], "suspended", "a suspended tenant")
     check_equal(api("ResumeTenant", "brief"), api("GetTenant", "brief"), "a resumed tenant")
     check_equal([each["name"] for each in api("ListTenants")["items"]], ["acme", "brief", "default"], "the tenants")
     api("DeleteTenant", "brief")
+    made = api.http.request("POST", "/admin/v1/tenants", body=b'{"name": "leaving", "bytes": 1}')
+    check_equal(json.loads(made.body)["ignoredFields"], ["bytes"], "the ignored fields")
+    check_equal(api("DestroyTenant", "leaving", dryRun=True)["buckets"], [], "the plan of a deletion")
+    api("DestroyTenant", "leaving")
+    api("CreateAdminKey", name="billing", permissions=["usage"], expires=in_days(1))
+    check_equal([each["name"] for each in api("ListAdminKeys")["items"]], ["billing"], "the admin keys")
+    api("RevokeAdminKey", "billing")
 
 
 def buckets(api, tenant):
@@ -166,6 +174,7 @@ def limits(api, tenant):
     api("SetLimits", "acme", user="limited", bytes=1000)
     api("SetLimits", "acme", bucket="limited", objects=5)
     check_equal([each["of"] for each in api("ListLimits", "acme")["items"]], ["user", "bucket"], "what has limits")
+    check_equal(api("SetLimits", "acme", defaultFor="users", objects=10**6)["items"][-1]["of"], "new-users", "a default")
 
 
 def disks(api, tenant):
@@ -314,6 +323,9 @@ def records(api, _tenant):
     period = {"from": in_days(-1), "to": in_days(1), "by": "day", "bucket": "shared"}
     wait_until(lambda: api("GetUsage", **period)["items"], 90, "the usage is recorded", step=0.3)
     api("GetTenantUsage", "acme", **period)
+    for operation, *segments in (["GetUsage"], ["GetTenantUsage", "acme"]):
+        query = {"from": period["from"], "limit": 1}
+        check(api(operation, *segments, **query, after=api(operation, *segments, **query)["next"])["items"], "no second page")
     check_equal(api("GetBill", "acme", month=in_days(0)[:7], csv=True)["currency"], "EUR", "the bill")
     check_equal([each["state"] for each in api("ListAuditLogs")["items"]], ["on"], "the audit logs")
     query = {"node": "n1", "since": in_days(-1), "until": in_days(1), "tenant": "acme", "cursor": ""}

@@ -207,7 +207,7 @@ def only_operators(tenant):
         for command in (["ls"], ["share", "team"], ["device", "ls"]):
             Admin(tenant.server, credentials).run("disk", *command, "--tenant", tenant.name, code=3)
     Admin(tenant.server).run("tenant", "suspend", tenant.name)
-    check("suspended" in document(tenant, "ls", code=6)["error"]["message"], "the disks of a suspended tenant")
+    check("suspended" in document(tenant, "create", "late", code=6)["error"]["message"], "a new disk of a suspended tenant")
     Admin(tenant.server).run("tenant", "resume", tenant.name)
 
 

@@ -26,7 +26,7 @@ def commands(server):
                     "kms destroy acme --confirm acme",
                     "kms delete acme --days 7"):
         refusal = admin(server, *command.split(), code=REFUSED).stderr
-        check("object lock" in refusal, f"{command} does not name the lock: {refusal}")
+        check("object lock" in refusal.lower(), f"{command} does not name the lock: {refusal}")
         check_equal(s3.get("records", "contract").body, CONTRACT, f"the locked object after {command}")
         succeeds(s3.put("scratch", "note", CONTRACT))
 

@@ -67,7 +67,7 @@ def mapping(server):
     check_equal(account("reseller").request("POST", headers=key).status, 403, "a reseller admin sets a key")
     check("x-account-meta-temp-url-key" not in account("reseller").must("HEAD").headers, "a reseller admin sees the key")
     admin.run("tenant", "suspend", "acme")
-    check_equal(rights("member"), [401, 401], "a cached token of a suspended tenant")
+    check_equal(rights("member"), [403, 403], "a cached token of a suspended tenant")
 
 
 def body(directory):

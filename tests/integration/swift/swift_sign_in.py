@@ -28,13 +28,13 @@ def tokens(server, admin):
     refused = ann.request("GET", "photos")
     check_equal((refused.status, refused.headers.get("www-authenticate")), (401, 'Swift realm="AUTH_acme"'), "a deleted key's token")
     admin.run("tenant", "suspend", "acme")
-    check_equal(acme.request("GET").status, 401, "a token of a suspended tenant")
-    check_equal(sign_in(server, "acme:root", owner.secret_key).status, 401, "signing in to a suspended tenant")
+    check_equal(acme.request("GET").status, 403, "a token of a suspended tenant")
+    check_equal(sign_in(server, "acme:root", owner.secret_key).status, 403, "signing in to a suspended tenant")
 
     def audited():
         log = admin.run("audit", "export")
         records = [json.loads(line) for line in log.splitlines()]
-        return log if any(r.get("detail") == "user=acme:root" and r["status"] == 401 for r in records) else None
+        return log if any(r.get("detail") == "user=acme:root" and r["status"] == 403 for r in records) else None
 
     log = wait_until(audited, 30, "the failed sign-in is audited", step=0.3)
     check(not any(secret in log for secret in (owner.secret_key, key.secret_key, ann.token)), "the audit log contains a secret")
