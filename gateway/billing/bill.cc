@@ -15,6 +15,7 @@ namespace {
 constexpr double kGigabyte = 1e9;
 constexpr double kRequestsPriced = 1000;
 constexpr double kMillion = 1e6;
+constexpr int kCostDecimals = 6;
 constexpr WallMicros kHour = 3'600'000'000;
 
 // What is priced, with how much of it the tenant has used so far: tiers go by that.
@@ -44,6 +45,35 @@ void charge(std::vector<Charge>& charges, Priced& priced, const std::string& buc
     added.used_unit = priced.used_unit;
     added.used = part * priced.per_unit;
   }
+}
+
+// The digits after the decimal point, by ISO 4217.
+int decimals_of(const std::string& currency) {
+  const std::string code = " " + to_lower(trim(currency)) + " ";
+  const auto is_among = [&code](std::string_view codes) { return codes.find(code) != codes.npos; };
+  if (is_among(" bif clp djf gnf isk jpy kmf krw pyg rwf ugx uyi vnd vuv xaf xof xpf ")) return 0;
+  if (is_among(" bhd iqd jod kwd lyd omr tnd ")) return 3;
+  return is_among(" clf uyw ") ? 4 : 2;
+}
+
+// Rounds the total once. The charges with the largest remainders are rounded up for it.
+void round_amounts(Bill& bill) {
+  const std::int64_t unit = std::llround(std::pow(10, kCostDecimals - decimals_of(bill.currency)));
+  std::int64_t left = (bill.total() + unit / 2) / unit * unit;
+  std::vector<Charge*> by_remainder;
+  for (Charge& each : bill.charges) {
+    each.amount = each.cost / unit * unit;
+    left -= each.amount;
+    by_remainder.push_back(&each);
+  }
+  std::ranges::stable_sort(by_remainder, std::greater(), [unit](const Charge* each) { return each->cost % unit; });
+  for (std::size_t i = 0; left > 0; ++i, left -= unit) by_remainder[i]->amount += unit;
+}
+
+std::string amount_text(std::int64_t millionths, const std::string& currency) {
+  const int decimals = decimals_of(currency);
+  const std::string text = money(millionths);
+  return text.substr(0, text.size() - static_cast<std::size_t>(kCostDecimals - decimals + (decimals == 0 ? 1 : 0)));
 }
 
 std::string date(WallMicros at) { return iso_date(at).substr(0, 19) + "Z"; }
@@ -79,13 +109,15 @@ std::int64_t Bill::total() const {
                          [](std::int64_t sum, const Charge& charge) { return sum + charge.cost; });
 }
 
+std::int64_t Bill::amount_due() const {
+  return std::accumulate(charges.begin(), charges.end(), std::int64_t{0},
+                         [](std::int64_t sum, const Charge& charge) { return sum + charge.amount; });
+}
+
 Result<Bill> make_bill(const std::string& tenant, Month month, const std::vector<Use>& uses, const Prices& prices) {
   Bill bill{tenant, month, prices.currency, prices.issuer, {}};
   const double byte_hours = kGigabyte * static_cast<double>((month.ends - month.begins) / kHour);
   std::map<std::string, Priced> storage;
-  for (const auto& [name, price] : prices.storage) {
-    storage.emplace(name, Priced{price, "storage-" + name, "GB-Months", "B-Hours", byte_hours});
-  }
   Priced counted[] = {{prices.read, "requests-read", "1000 Requests", "Requests", kRequestsPriced},
                       {prices.write, "requests-write", "1000 Requests", "Requests", kRequestsPriced},
                       {prices.erase, "requests-delete", "1000 Requests", "Requests", kRequestsPriced},
@@ -93,21 +125,23 @@ Result<Bill> make_bill(const std::string& tenant, Month month, const std::vector
                       {prices.out, "traffic-out", "GB", "B", kGigabyte}};
   for (const Use& use : uses) {
     for (const auto& [storage_class, used] : use.byte_hours) {
-      const auto priced = storage.find(storage_class);
-      if (priced == storage.end()) {
+      const Price* const price = storage_price(prices, storage_class);
+      if (price == nullptr) {
         return Error(Errc::invalid, fmt::format("the price list has no price for storage class {}", storage_class));
       }
-      charge(bill.charges, priced->second, use.bucket, used);
+      const Priced first{*price, "storage-" + storage_class, "GB-Months", "B-Hours", byte_hours};
+      charge(bill.charges, storage.emplace(storage_class, first).first->second, use.bucket, used);
     }
     const std::uint64_t counts[] = {use.reads, use.writes, use.deletes, use.bytes_in, use.bytes_out};
     for (std::size_t i = 0; i < std::size(counted); ++i) {
       charge(bill.charges, counted[i], use.bucket, static_cast<double>(counts[i]));
     }
   }
+  round_amounts(bill);
   return bill;
 }
 
-boost::json::object bill_json(const Bill& bill) {
+boost::json::object bill_json(const Bill& bill, const std::string& not_final) {
   boost::json::object out;
   out["apiVersion"] = "gabion.admin/v1";
   out["kind"] = "Bill";
@@ -125,9 +159,13 @@ boost::json::object bill_json(const Bill& bill) {
     item["unit"] = charge.unit;
     item["price"] = charge.unit_price;
     item["cost"] = money(charge.cost);
+    item["amount"] = amount_text(charge.amount, bill.currency);
     items.push_back(std::move(item));
   }
   out["total"] = money(bill.total());
+  out["amountDue"] = amount_text(bill.amount_due(), bill.currency);
+  out["final"] = not_final.empty();
+  if (!not_final.empty()) out["notFinalBecause"] = not_final;
   return out;
 }
 

@@ -35,6 +35,7 @@ struct Charge {
   double quantity = 0;     // of that unit
   double unit_price = 0;
   std::int64_t cost = 0;   // in millionths of the currency
+  std::int64_t amount = 0; // the cost, rounded for the currency so that all amounts add up to the rounded total
   std::string used_unit;   // as it was counted: "B-Hours", "Requests", "B"
   double used = 0;
 };
@@ -45,12 +46,14 @@ struct Bill {
   std::string currency, issuer;
   std::vector<Charge> charges;
   std::int64_t total() const;
+  std::int64_t amount_due() const;
 };
 
-// invalid: something has no price.
+// invalid: something has no price: see storage_price().
 Result<Bill> make_bill(const std::string& tenant, Month month, const std::vector<Use>& uses, const Prices& prices);
 // The admin API's document of the kind Bill.
-boost::json::object bill_json(const Bill& bill);
+// `not_final` says why it may still change; empty: it is final.
+boost::json::object bill_json(const Bill& bill, const std::string& not_final);
 
 std::string money(std::int64_t millionths);  // "12.345600"
 std::string focus_csv(const Bill& bill);

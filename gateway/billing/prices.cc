@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <toml++/toml.h>
 
+#include "common/storage_classes.h"
 #include "common/text_file.h"
 
 namespace gabion::gateway::billing {
@@ -68,6 +69,12 @@ Result<std::string> setting_text(const toml::table& list, std::string_view name)
 }
 
 }  // namespace
+
+const Price* storage_price(const Prices& prices, const std::string& storage_class) {
+  const auto found = prices.storage.find(storage_class);
+  if (found != prices.storage.end()) return &found->second;
+  return storage_class == kReducedClass ? storage_price(prices, std::string(kStandardClass)) : nullptr;
+}
 
 Result<Prices> parse_prices(std::string_view text) {
   toml::table list;

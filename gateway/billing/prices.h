@@ -41,6 +41,9 @@ struct Prices {
   std::string text;  // that it was read from
 };
 
+// nullptr: it has none. Any client can choose REDUCED_REDUNDANCY, so that has the price of STANDARD unless it has its own.
+const Price* storage_price(const Prices& prices, const std::string& storage_class);
+
 Result<Prices> parse_prices(std::string_view toml);
 // Reads a file of at most 1 MiB. Errors name the file. Blocks.
 Result<Prices> read_prices(const std::string& file);

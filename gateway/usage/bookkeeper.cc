@@ -1,5 +1,7 @@
 #include "gateway/usage/bookkeeper.h"
 
+#include "common/calendar.h"
+#include "gateway/usage/closing.h"
 #include "gateway/usage/stock.h"
 
 namespace gabion::gateway::usage {
@@ -26,7 +28,14 @@ task<void> Bookkeeper::stop() {
 
 task<Result<void>> Bookkeeper::step(Context ctx) {
   ctx.deadline = options_.clock->now() + kPatience;
-  return run_once(ctx);
+  const auto done = co_await run_once(ctx);
+  // The meter's hour and the stock change on the hour, and not up to an interval later.
+  const std::chrono::microseconds left(kHour - options_.clock->wall() % kHour);
+  if (left > options_.interval) co_return done;
+  co_await sleep_unless_stopped(left);
+  if (stopping()) co_return done;
+  ctx.deadline = options_.clock->now() + kPatience;
+  co_return co_await run_once(ctx);
 }
 
 task<void> Bookkeeper::settle() {
@@ -37,8 +46,12 @@ task<void> Bookkeeper::settle() {
 }
 
 task<Result<void>> Bookkeeper::run_once(Context ctx) {
+  const WallMicros month = beginning_of_month(options_.clock->wall());
   const auto traffic = co_await write_traffic(ctx);
   CO_CHECK(co_await take_stock_once(ctx));
+  if (!traffic || month == settled_month_ || !options_.has_hosting_level()) co_return traffic;
+  CO_CHECK(co_await note_settled(books_, ctx, options_.node, month));
+  settled_month_ = month;
   co_return traffic;
 }
 
@@ -69,6 +82,15 @@ task<Result<void>> Bookkeeper::write_traffic(Context ctx) {
   co_return written;
 }
 
+// Empty if it cannot be read, which must not keep later pages from being written.
+task<StockPage> Bookkeeper::stock_before(Context ctx, std::uint64_t hour) {
+  if (last_stock_.time_us() + kHour == hour * kHour) co_return last_stock_;
+  const auto hours = co_await stock_hours(books_, ctx, hour);
+  if (!hours || hours->empty()) co_return StockPage();
+  auto page = co_await read_stock(books_, ctx, hours->back());
+  co_return page ? *std::move(page) : StockPage();
+}
+
 task<Result<void>> Bookkeeper::take_stock_once(Context ctx) {
   const std::uint64_t hour = options_.clock->wall() / kHour;
   if (hour == stock_taken_ || !options_.leads()) co_return Result<void>();
@@ -77,7 +99,10 @@ task<Result<void>> Bookkeeper::take_stock_once(Context ctx) {
     CO_TRY(StockPage page, co_await take_stock(*options_.metadata, ctx, hour * kHour));
     for (StoredBucket& bucket : *page.mutable_buckets()) {
       for (StoredClass& stored : *bucket.mutable_classes()) stored.clear_upload_bytes();
+      if (!options_.has_hosting_level()) bucket.clear_changed_us();
     }
+    const StockPage before = co_await stock_before(ctx, hour);
+    raise_to(before, page);
     page.set_holds_until_hour(hour - hour % kHoursPerStockPage + kHoursPerStockPage - 1);
     const bool follows = last_stock_.time_us() + kHour == page.time_us() &&
                          carried_forward(last_stock_, page.time_us()).SerializeAsString() == page.SerializeAsString();

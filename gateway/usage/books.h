@@ -3,6 +3,8 @@
 //
 //   stock/HOUR                 what is stored at the beginning of an hour, of all buckets (StockPage)
 //   traffic/HOUR/SOURCE/PAGE   what a gateway did for clients in an hour (TrafficPage)
+//   settled/NODE               see closing.h
+//   lost/TIME                  see lost_clusters.h
 //
 // An hour is a number since 1970, in ten digits, so that names are in the order of time.
 // Thread-safe. The metadata and the data store must outlive it.

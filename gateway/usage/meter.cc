@@ -115,9 +115,22 @@ std::vector<Meter::Tally> Meter::read(std::string_view source) {
 
 void Meter::forget(const Tally& tally) {
   const std::lock_guard lock(mutex_);
+  for (const BucketTraffic& line : tally.content.buckets()) add_traffic(forgotten_[line.tenant()], line);
   tally.sheet->used = 0;
   std::erase(closed_, tally.sheet);
   free_.push_back(tally.sheet);
+}
+
+std::map<std::string, BucketTraffic> Meter::totals() {
+  const std::lock_guard lock(mutex_);
+  auto out = forgotten_;
+  for (const auto* sheets : {&closed_, &open_}) {
+    for (const Sheet* sheet : *sheets) {
+      const TrafficPage page = content_of(*sheet);
+      for (const BucketTraffic& line : page.buckets()) add_traffic(out[line.tenant()], line);
+    }
+  }
+  return out;
 }
 
 void add_traffic(BucketTraffic& sum, const BucketTraffic& added) {

@@ -8,6 +8,7 @@
 #include <array>
 #include <atomic>
 #include <deque>
+#include <map>
 #include <mutex>
 #include <string>
 #include <string_view>
@@ -51,6 +52,8 @@ class Meter {
   std::vector<Tally> read(std::string_view source);
   // A closed one is written down.
   void forget(const Tally& tally);
+  // All that has been on this run's sheets, by tenant. Thread-safe.
+  std::map<std::string, BucketTraffic> totals();
 
  private:
   static constexpr std::size_t kPlaces = 64;
@@ -76,6 +79,7 @@ class Meter {
   std::vector<Sheet*> free_, open_, closed_;
   Lines lines_;  // of the open sheets
   std::size_t pages_ = 0;
+  std::map<std::string, BucketTraffic> forgotten_;  // by tenant
 };
 
 void add_traffic(BucketTraffic& sum, const BucketTraffic& added);

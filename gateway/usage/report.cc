@@ -1,9 +1,9 @@
 #include "gateway/usage/report.h"
 
 #include <algorithm>
-#include <map>
 
 #include "common/calendar.h"
+#include "gateway/usage/lost_clusters.h"
 #include "gateway/usage/meter.h"
 #include "gateway/usage/stock.h"
 
@@ -12,6 +12,7 @@ namespace {
 
 constexpr std::size_t kPeriodsMax = 750;  // the hours of a month
 constexpr std::uint64_t kHoursOfDay = 24;
+constexpr std::size_t kPagesAtOnce = 1000;
 
 std::uint64_t next_border(std::uint64_t hour, Span by) {
   if (by == Span::hour) return hour + 1;
@@ -19,141 +20,30 @@ std::uint64_t next_border(std::uint64_t hour, Span by) {
   return beginning_of_next_month(hour * kHour) / kHour;
 }
 
-std::string_view without_tenant(std::string_view record_name) { return record_name.substr(record_name.rfind(':') + 1); }
+void name_bucket(BucketUse& use, std::string_view record_name) {
+  if (!record_name.empty()) use.bucket = record_name.substr(record_name.rfind(':') + 1);
+}
 
-// One report while it is made.
-class Making {
- public:
-  Making(metadata::Metadata& metadata, Books& books, Context ctx, const ReportQuestion& question, WallMicros now)
-      : metadata_(metadata), books_(books), ctx_(ctx), question_(question), now_(now) {}
-
-  task<Result<Report>> make() {
-    CO_TRY(borders_, borders(question_));
-    CO_CHECK(co_await add_traffic_of_all());
-    CO_CHECK(co_await add_storage());
-    co_return finish();
+std::vector<UsedClass> used_between(const StoredBucket& before, const StoredBucket& after) {
+  std::vector<UsedClass> out;
+  for (const StoredClass& stored : after.classes()) {
+    const unsigned __int128 sum = byte_us_of(stored);
+    const unsigned __int128 used = sum - std::min(sum, byte_us_of(class_in(before, stored.name())));
+    if (used == 0 && stored.objects() == 0 && stored.bytes() == 0) continue;
+    out.push_back({stored.name(), used, stored.bytes(), stored.objects(), {}});
+    if (stored.has_upload_bytes()) out.back().upload_bytes = stored.upload_bytes();
   }
-
- private:
-  using Key = std::tuple<std::size_t, std::string, std::uint64_t>;  // period, tenant, bucket
-  using Sums = std::map<std::pair<std::uint64_t, std::string>, unsigned __int128>;  // by bucket and class
-
-  BucketUse& use(std::size_t period, std::uint64_t bucket, const std::string& tenant, const std::string& name) {
-    BucketUse& out = uses_[{period, tenant, bucket}];
-    out.traffic.set_bucket(bucket);
-    out.traffic.set_tenant(tenant);
-    if (!name.empty()) names_[bucket] = without_tenant(name);
-    return out;
-  }
-  bool is_asked_for(const std::string& tenant) const { return question_.tenant.empty() || tenant == question_.tenant; }
-
-  task<Result<void>> add_traffic_of_all() {
-    CO_TRY(const auto pages, co_await books_.list(ctx_, traffic_pages(borders_.front()), traffic_pages(borders_.back())));
-    for (const std::string& name : pages) {
-      const auto border = std::upper_bound(borders_.begin(), borders_.end(), hour_of_page(name));
-      const auto period = static_cast<std::size_t>(border - borders_.begin()) - 1;
-      CO_TRY(const std::string content, co_await books_.read(ctx_, name));
-      TrafficPage page;
-      if (!page.ParseFromString(content)) co_return Error(Errc::corrupt, name + " of the usage ledger is damaged");
-      for (const BucketTraffic& traffic : page.buckets()) {
-        if (!is_asked_for(traffic.tenant())) continue;
-        add_traffic(use(period, traffic.bucket(), traffic.tenant(), traffic.name()).traffic, traffic);
-      }
-    }
-    co_return Result<void>();
-  }
-
-  task<Result<StockPage>> read_stock(std::uint64_t hour) {
-    CO_TRY(const std::string content, co_await books_.read(ctx_, stock_page(hour)));
-    StockPage page;
-    if (!page.ParseFromString(content)) co_return Error(Errc::corrupt, stock_page(hour) + " of the usage ledger is damaged");
-    co_return page;
-  }
-
-  // At a border: the newest that was taken up to then. Before the first one nothing was counted.
-  task<Result<StockPage>> stock_at(std::uint64_t border) {
-    if (border * kHour > now_) {
-      auto present = co_await take_stock(metadata_, ctx_, now_);
-      if (present || present.error().code != Errc::conflict) co_return present;
-    }
-    if (taken_.empty()) co_return StockPage();
-    const auto after = std::upper_bound(taken_.begin(), taken_.end(), border);
-    const std::uint64_t hour = after == taken_.begin() ? taken_.front() : *(after - 1);
-    CO_TRY(StockPage page, co_await read_stock(hour));
-    const std::uint64_t until = std::min({border, page.holds_until_hour(), now_ / kHour});
-    if (until <= hour) co_return page;
-    // The page may also be missing because the cluster was down, after objects had been deleted.
-    auto reading = after != taken_.end() ? read_stock(*after) : take_stock(metadata_, ctx_, now_);
-    const auto later = co_await std::move(reading);
-    if (!later && later.error().code != Errc::conflict) co_return later;
-    co_return carried_forward(std::move(page), until * kHour, later ? *later : StockPage());
-  }
-
-  task<Result<void>> add_storage() {
-    CO_TRY(const auto pages, co_await books_.list(ctx_, "stock/", stock_page(now_ / kHour + 1)));
-    for (const std::string& name : pages) taken_.push_back(hour_of_page(name));
-    CO_TRY(const StockPage first, co_await stock_at(borders_.front()));
-    for (const StoredBucket& bucket : first.buckets()) {
-      for (const StoredClass& stored : bucket.classes()) highest_[{bucket.bucket(), stored.name()}] = byte_us_of(stored);
-    }
-    for (std::size_t period = 0; period + 1 < borders_.size(); ++period) {
-      if (borders_[period] * kHour > now_) break;
-      CO_TRY(const StockPage end, co_await stock_at(borders_[period + 1]));
-      stored_until_ = end.time_us();
-      for (const StoredBucket& bucket : end.buckets()) add_stored(period, bucket);
-    }
-    co_return Result<void>();
-  }
-
-  // Sums may fall for a moment, by what came just before stock was taken: that is made good in the next period.
-  void add_stored(std::size_t period, const StoredBucket& bucket) {
-    if (!is_asked_for(bucket.tenant())) return;
-    for (const StoredClass& stored : bucket.classes()) {
-      unsigned __int128& highest = highest_[{bucket.bucket(), stored.name()}];
-      const unsigned __int128 sum = std::max(highest, byte_us_of(stored));
-      const unsigned __int128 used = sum - std::exchange(highest, sum);
-      if (used == 0 && stored.objects() == 0 && stored.bytes() == 0) continue;
-      UsedClass& added = use(period, bucket.bucket(), bucket.tenant(), bucket.name()).classes.emplace_back();
-      added.name = stored.name();
-      added.byte_us = used;
-      added.bytes = stored.bytes();
-      added.objects = stored.objects();
-      if (stored.has_upload_bytes()) added.upload_bytes = stored.upload_bytes();
-    }
-  }
-
-  Report finish() {
-    Report out;
-    out.stored_until = stored_until_;
-    for (auto& [key, made] : uses_) {
-      const std::size_t period = std::get<0>(key);
-      made.begins = borders_[period] * kHour;
-      made.ends = borders_[period + 1] * kHour;
-      made.bucket = names_[made.traffic.bucket()];
-      if (question_.bucket.empty() || made.bucket == question_.bucket) out.uses.push_back(std::move(made));
-    }
-    return out;
-  }
-
-  metadata::Metadata& metadata_;
-  Books& books_;
-  const Context ctx_;
-  const ReportQuestion& question_;
-  const WallMicros now_;
-  std::vector<std::uint64_t> borders_;
-  std::vector<std::uint64_t> taken_;              // hours at whose beginning stock was taken
-  std::map<Key, BucketUse> uses_;
-  std::map<std::uint64_t, std::string> names_;    // of buckets, also of some that are gone
-  Sums highest_;                                  // up to where storage was charged
-  WallMicros stored_until_ = 0;
-};
+  return out;
+}
 
 }  // namespace
 
 Result<std::vector<std::uint64_t>> borders(const ReportQuestion& question) {
-  const std::uint64_t end = question.to / kHour + (question.to % kHour != 0 ? 1 : 0);
+  if (question.to < question.from || (question.to == question.from && question.to % kHour == 0)) {
+    return Error(Errc::invalid, "the end time must be after the start time");
+  }
+  const std::uint64_t end = question.to / kHour;
   std::vector<std::uint64_t> out = {question.from / kHour};
-  if (end <= out.front()) return Error(Errc::invalid, "the end time must be after the start time");
   while (out.back() < end) {
     if (out.size() > kPeriodsMax) {
       return Error(Errc::invalid, "more than 750 periods requested; use longer periods or a shorter time range");
@@ -163,9 +53,112 @@ Result<std::vector<std::uint64_t>> borders(const ReportQuestion& question) {
   return out;
 }
 
-task<Result<Report>> report(metadata::Metadata& metadata, Books& books, Context ctx, ReportQuestion question, WallMicros now) {
-  Making making(metadata, books, ctx, question, now);
-  co_return co_await making.make();
+task<Result<std::vector<BucketUse>>> Reporter::period(std::uint64_t first_hour, std::uint64_t end_hour) {
+  Uses uses;
+  CO_CHECK(co_await add_traffic_of(first_hour, end_hour, uses));
+  if (first_hour * kHour <= now_) {
+    CO_TRY(const StockPage before, co_await stock_with_lost(first_hour));
+    CO_TRY(const StockPage after, co_await stock_with_lost(end_hour));
+    stored_until_ = after.time_us();
+    for (const StoredBucket& bucket : after.buckets()) {
+      const StoredBucket& earlier = bucket_in(before, bucket.bucket());
+      std::vector<UsedClass> used = used_between(earlier, bucket);
+      if (used.empty()) continue;
+      BucketUse& use = uses[{bucket.tenant(), bucket.bucket()}];
+      use.classes = std::move(used);
+      name_bucket(use, bucket.name().empty() ? earlier.name() : bucket.name());
+    }
+  }
+  std::vector<BucketUse> out;
+  for (auto& [key, use] : uses) {
+    if (!question_.bucket.empty() && use.bucket != question_.bucket) continue;
+    use.begins = first_hour * kHour;
+    use.ends = end_hour * kHour;
+    use.traffic.set_tenant(key.first);
+    use.traffic.set_bucket(key.second);
+    out.push_back(std::move(use));
+  }
+  co_return out;
+}
+
+task<Result<void>> Reporter::add_traffic_of(std::uint64_t first_hour, std::uint64_t end_hour, Uses& uses) {
+  for (std::string after = traffic_pages(first_hour);;) {
+    CO_TRY(const auto names, co_await books_.list(ctx_, after, traffic_pages(end_hour), kPagesAtOnce));
+    for (const std::string& name : names) {
+      CO_TRY(const std::string content, co_await books_.read(ctx_, name));
+      TrafficPage page;
+      if (!page.ParseFromString(content)) co_return Error(Errc::corrupt, name + " of the usage ledger is damaged");
+      for (const BucketTraffic& traffic : page.buckets()) {
+        if (!is_asked_for(traffic.tenant())) continue;
+        BucketUse& use = uses[{traffic.tenant(), traffic.bucket()}];
+        add_traffic(use.traffic, traffic);
+        name_bucket(use, traffic.name());
+      }
+    }
+    if (names.size() < kPagesAtOnce) co_return Result<void>();
+    after = names.back();
+  }
+}
+
+void Reporter::drop_other_tenants(StockPage& page) const {
+  if (question_.tenant.empty()) return;
+  google::protobuf::RepeatedPtrField<StoredBucket> kept;
+  for (StoredBucket& bucket : *page.mutable_buckets()) {
+    if (is_asked_for(bucket.tenant())) *kept.Add() = std::move(bucket);
+  }
+  page.mutable_buckets()->Swap(&kept);
+}
+
+// Valid until two later hours have been read.
+task<Result<const StockPage*>> Reporter::recorded_stock(std::uint64_t hour) {
+  if (!recorded_.contains(hour)) {
+    CO_TRY(StockPage page, co_await read_stock(books_, ctx_, hour));
+    drop_other_tenants(page);
+    if (recorded_.size() > 1) recorded_.erase(recorded_.begin());
+    recorded_.emplace(hour, std::move(page));
+  }
+  co_return &recorded_.at(hour);
+}
+
+// nullptr: keys are just going from one group to another.
+task<Result<const StockPage*>> Reporter::present_stock() {
+  if (!present_) {
+    present_ = co_await take_stock(metadata_, ctx_, now_);
+    if (*present_) drop_other_tenants(**present_);
+  }
+  if (*present_) co_return &**present_;
+  if (present_->error().code != Errc::conflict) co_return present_->error();
+  co_return static_cast<const StockPage*>(nullptr);
+}
+
+task<Result<StockPage>> Reporter::stock_with_lost(std::uint64_t border) {
+  if (!lost_) {
+    CO_TRY(lost_, co_await read_lost_stock(books_, ctx_));
+    for (StockPage& last : *lost_) drop_other_tenants(last);
+  }
+  CO_TRY(StockPage page, co_await stock_at(border));
+  add_lost_stock(*lost_, border * kHour, page);
+  co_return page;
+}
+
+// Before the first page, nothing was counted.
+task<Result<StockPage>> Reporter::stock_at(std::uint64_t border) {
+  if (border * kHour > now_) {
+    CO_TRY(const StockPage* const present, co_await present_stock());
+    if (present != nullptr) co_return *present;
+  }
+  if (!taken_) {
+    CO_TRY(taken_, co_await stock_hours(books_, ctx_, now_ / kHour + 1));
+  }
+  if (taken_->empty()) co_return StockPage();
+  const auto next = std::ranges::upper_bound(*taken_, border);
+  const std::uint64_t hour = next == taken_->begin() ? taken_->front() : *(next - 1);
+  CO_TRY(const StockPage* const earlier, co_await recorded_stock(hour));
+  if (hour >= border) co_return *earlier;
+  auto reading = next != taken_->end() ? recorded_stock(*next) : present_stock();
+  CO_TRY(const StockPage* const later, co_await std::move(reading));
+  if (later != nullptr) co_return stock_between(*earlier, *later, border * kHour);
+  co_return carried_forward(*earlier, std::max(hour, std::min({border, earlier->holds_until_hour(), now_ / kHour})) * kHour);
 }
 
 }  // namespace gabion::gateway::usage

@@ -1,10 +1,11 @@
 // What tenants have used, from the books and from what is stored now.
 //
-// Storage is the difference between what was summed up at the two ends of a period, so the periods add up to the whole, exactly:
-// nothing is charged twice, or not at all, at their borders. What happened in the seconds until stock was taken is in the next
-// period. Traffic lacks what gateways have not written down yet: see bookkeeper.h.
+// Storage is the difference between the sums at the two borders of a period. A border's sum does not depend on the question, so
+// adjacent periods add up to the whole. What happened in the seconds until stock was taken is in the next period. Traffic lacks
+// what gateways have not written down yet: see bookkeeper.h.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -20,7 +21,7 @@ struct ReportQuestion {
   ReportQuestion() = default;
   std::string tenant;               // empty: all
   std::string bucket;               // by its name, without the tenant's; empty: all
-  WallMicros from = 0, to = 0;      // whole hours: from the one that `from` is in up to the one that `to` is in
+  WallMicros from = 0, to = 0;      // both are rounded down to the hour
   Span by = Span::month;
 };
 
@@ -38,14 +39,42 @@ struct BucketUse {
   BucketTraffic traffic;            // its `bucket` and `tenant` are set in any case
 };
 
-struct Report {
-  std::vector<BucketUse> uses;      // by period, then tenant, then bucket
-  WallMicros stored_until = 0;      // up to when storage is in it
-};
-
 // The beginnings of all periods and the end of the last, in hours since 1970. invalid: there are too many.
 Result<std::vector<std::uint64_t>> borders(const ReportQuestion& question);
 
-task<Result<Report>> report(metadata::Metadata& metadata, Books& books, Context ctx, ReportQuestion question, WallMicros now);
+// Makes a report one period at a time, so that its memory does not grow with their number. Used by one task at a time. The
+// metadata and the books must outlive it.
+class Reporter {
+ public:
+  Reporter(metadata::Metadata& metadata, Books& books, Context ctx, ReportQuestion question, WallMicros now)
+      : metadata_(metadata), books_(books), ctx_(ctx), question_(std::move(question)), now_(now) {}
+
+  // By tenant, then by the number of the bucket.
+  task<Result<std::vector<BucketUse>>> period(std::uint64_t first_hour, std::uint64_t end_hour);
+  // Up to when storage is in the last period that has begun.
+  WallMicros stored_until() const { return stored_until_; }
+
+ private:
+  using Uses = std::map<std::pair<std::string, std::uint64_t>, BucketUse>;  // by tenant and bucket
+
+  bool is_asked_for(const std::string& tenant) const { return question_.tenant.empty() || tenant == question_.tenant; }
+  void drop_other_tenants(StockPage& page) const;
+  task<Result<void>> add_traffic_of(std::uint64_t first_hour, std::uint64_t end_hour, Uses& uses);
+  task<Result<const StockPage*>> recorded_stock(std::uint64_t hour);
+  task<Result<const StockPage*>> present_stock();
+  task<Result<StockPage>> stock_at(std::uint64_t border);
+  task<Result<StockPage>> stock_with_lost(std::uint64_t border);
+
+  metadata::Metadata& metadata_;
+  Books& books_;
+  const Context ctx_;
+  const ReportQuestion question_;
+  const WallMicros now_;
+  std::optional<std::vector<std::uint64_t>> taken_;  // hours at whose beginning stock was taken
+  std::map<std::uint64_t, StockPage> recorded_;      // the last two that were read, by hour
+  std::optional<Result<StockPage>> present_;
+  std::optional<std::vector<StockPage>> lost_;
+  WallMicros stored_until_ = 0;
+};
 
 }  // namespace gabion::gateway::usage

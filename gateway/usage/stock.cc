@@ -16,6 +16,7 @@ struct Sum {
 };
 struct Bucket {
   std::string tenant;
+  WallMicros changed = 0;
   std::map<std::string, Sum> classes;
 };
 using Buckets = std::map<metadata::BucketId, Bucket>;
@@ -37,6 +38,7 @@ task<Result<void>> add_group(metadata::Metadata& metadata, Context ctx, metadata
       if (row.dividing()) co_return Error(Errc::conflict, "a split has cut a bucket, and its halves are not counted apart yet");
       Bucket& bucket = buckets[row.bucket()];
       bucket.tenant = row.owner();
+      bucket.changed = std::max<WallMicros>(bucket.changed, row.since_us());
       for (const ClassUsage& usage : row.classes()) add(bucket.classes[usage.storage_class()], usage, row.since_us(), at);
     }
     if (rows.size() < kRowsAtOnce) co_return Result<void>();
@@ -68,6 +70,7 @@ StockPage page_of(const Buckets& buckets, const std::map<metadata::BucketId, met
     StoredBucket& stored = *page.add_buckets();
     stored.set_bucket(id);
     stored.set_tenant(tenant);
+    stored.set_changed_us(bucket.changed);
     if (record != records.end()) stored.set_name(record->second.name());
     for (const auto& [name, sum] : bucket.classes) {
       const auto byte_us = static_cast<unsigned __int128>(std::max<__int128>(sum.byte_us, 0));
@@ -76,8 +79,7 @@ StockPage page_of(const Buckets& buckets, const std::map<metadata::BucketId, met
       in.set_bytes(sum.bytes);
       in.set_objects(sum.objects);
       in.set_upload_bytes(sum.upload_bytes);
-      in.set_byte_us_high(static_cast<std::uint64_t>(byte_us >> 64));
-      in.set_byte_us_low(static_cast<std::uint64_t>(byte_us));
+      set_byte_us(in, byte_us);
     }
   }
   return page;
@@ -85,25 +87,18 @@ StockPage page_of(const Buckets& buckets, const std::map<metadata::BucketId, met
 
 }  // namespace
 
-unsigned __int128 byte_us_of(const StoredClass& stored) {
-  return static_cast<unsigned __int128>(stored.byte_us_high()) << 64 | stored.byte_us_low();
+task<Result<std::vector<std::uint64_t>>> stock_hours(Books& books, Context ctx, std::uint64_t end) {
+  CO_TRY(const auto names, co_await books.list(ctx, "stock/", stock_page(end)));
+  std::vector<std::uint64_t> hours;
+  for (const std::string& name : names) hours.push_back(hour_of_page(name));
+  co_return hours;
 }
 
-StockPage carried_forward(StockPage page, WallMicros at, const StockPage& limit) {
-  std::map<std::pair<std::uint64_t, std::string>, unsigned __int128> most;
-  for (const StoredBucket& bucket : limit.buckets()) {
-    for (const StoredClass& stored : bucket.classes()) most[{bucket.bucket(), stored.name()}] = byte_us_of(stored);
-  }
-  for (StoredBucket& bucket : *page.mutable_buckets()) {
-    for (StoredClass& stored : *bucket.mutable_classes()) {
-      auto sum = byte_us_of(stored) + static_cast<unsigned __int128>(stored.bytes()) * (at - page.time_us());
-      if (const auto known = most.find({bucket.bucket(), stored.name()}); known != most.end()) sum = std::min(sum, known->second);
-      stored.set_byte_us_high(static_cast<std::uint64_t>(sum >> 64));
-      stored.set_byte_us_low(static_cast<std::uint64_t>(sum));
-    }
-  }
-  page.set_time_us(at);
-  return page;
+task<Result<StockPage>> read_stock(Books& books, Context ctx, std::uint64_t hour) {
+  CO_TRY(const std::string content, co_await books.read(ctx, stock_page(hour)));
+  StockPage page;
+  if (!page.ParseFromString(content)) co_return Error(Errc::corrupt, stock_page(hour) + " of the usage ledger is damaged");
+  co_return page;
 }
 
 task<Result<StockPage>> take_stock(metadata::Metadata& metadata, Context ctx, WallMicros at) {

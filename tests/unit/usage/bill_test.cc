@@ -34,6 +34,20 @@ Result<Bill> bill_of(const char* prices) {
 
 }  // namespace
 
+TEST_CASE("amounts are rounded for the currency, and add up to the rounded total") {
+  const std::vector<Use> uses(7, {"a", {}, 1000});
+  const auto rounded = [&uses](const std::string& currency, const std::string& price) {
+    const auto prices = parse_prices("currency = '" + currency + "'\nissuer = 'x'\n[requests]\nread = " + price).value();
+    const auto bill = bill_json(make_bill("acme", parse_month("2026-12").value(), uses, prices).value(), "");
+    std::string out;
+    for (const auto& item : bill.at("items").as_array()) out += std::string(item.at("amount").as_string()) + " ";
+    return out + "= " + std::string(bill.at("amountDue").as_string());
+  };
+  CHECK(rounded("EUR", "0.004") == "0.01 0.01 0.01 0.00 0.00 0.00 0.00 = 0.03");
+  CHECK(rounded("jpy", "10.5") == "11 11 11 11 10 10 10 = 74");
+  CHECK(rounded("KWD", "0.0101") == "0.011 0.010 0.010 0.010 0.010 0.010 0.010 = 0.071");
+}
+
 TEST_CASE("a bill has an item for each price, and adds up") {
   const Bill bill = bill_of(kPrices).value();
   struct Expected {

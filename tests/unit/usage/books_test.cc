@@ -29,23 +29,31 @@ class World : public S3World {
     options.meter = &meter;
     options.clock = &clock;
     options.source = source;
+    options.has_hosting_level = [] { return true; };
     options.leads = [leads] { return leads; };
     return std::make_unique<usage::Bookkeeper>(std::move(options));
   }
   Result<void> write_down() { return run_here(first->run_once(Context())); }
 
   std::vector<usage::BucketUse> uses(usage::ReportQuestion question) {
-    auto report = run_here(usage::report(metadata, first->books(), Context(), std::move(question), clock.wall()));
-    REQUIRE(report.has_value());
-    return std::move(report->uses);
+    const auto borders = usage::borders(question).value();
+    std::vector<usage::BucketUse> all;
+    // Each period is a report of its own, as a billing system would ask.
+    for (std::size_t i = 0; i + 1 < borders.size(); ++i) {
+      usage::Reporter reporter(metadata, first->books(), Context(), question, clock.wall());
+      const auto period = run_here(reporter.period(borders[i], borders[i + 1])).value();
+      all.insert(all.end(), period.begin(), period.end());
+    }
+    return all;
   }
+  std::vector<std::uint64_t> byte_seconds_by_hour(std::uint64_t count);
   // Of the tenant "acme" from the beginning until now, as one period.
   usage::BucketUse use_of(const std::string& bucket) {
     usage::ReportQuestion question;
     question.tenant = "acme";
     question.bucket = bucket;
     question.from = begin;
-    question.to = clock.wall() + 1;
+    question.to = clock.wall() + usage::kHour;
     const auto all = uses(question);
     REQUIRE(all.size() == 1);
     return all.front();
@@ -59,6 +67,17 @@ std::uint64_t byte_seconds(const usage::BucketUse& use) {
   unsigned __int128 sum = 0;
   for (const usage::UsedClass& used : use.classes) sum += used.byte_us;
   return static_cast<std::uint64_t>(sum / 1'000'000);
+}
+
+// Of the last whole hours.
+std::vector<std::uint64_t> World::byte_seconds_by_hour(std::uint64_t count) {
+  usage::ReportQuestion question;
+  question.to = clock.wall();
+  question.from = question.to - count * usage::kHour;
+  question.by = usage::Span::hour;
+  std::vector<std::uint64_t> out(count);
+  for (const auto& use : uses(question)) out[use.begins / usage::kHour - question.from / usage::kHour] += byte_seconds(use);
+  return out;
 }
 
 }  // namespace
@@ -220,7 +239,7 @@ TEST_CASE("more buckets than a page has") {
   REQUIRE(w.write_down().has_value());
   usage::ReportQuestion question;
   question.from = w.begin;
-  question.to = w.clock.wall() + 1;
+  question.to = w.clock.wall() + usage::kHour;
   const auto all = w.uses(question);
   CHECK(all.size() == 150);
   for (const auto& use : all) CHECK(use.traffic.bytes_out() == 2);
@@ -246,11 +265,50 @@ TEST_CASE("hours of storage add up to the whole, whoever takes stock and however
 
   usage::ReportQuestion question;
   question.from = w.begin;
-  question.to = w.clock.wall();
+  question.to = w.clock.wall() + usage::kHour;
   question.by = usage::Span::hour;
   std::uint64_t sum = 0;
   for (const auto& use : w.uses(question)) sum += byte_seconds(use);
   CHECK(sum == expected);
+}
+
+TEST_CASE("each hour of an outage is charged for what was stored in it") {
+  for (const bool uploads_before_stock : {false, true}) {
+    World w;
+    w.clock.advance(std::chrono::microseconds(usage::kHour - w.clock.wall() % usage::kHour));
+    w.put("/photos");
+    w.put("/photos/old", std::string(3000, 'x'));
+    REQUIRE(w.write_down().has_value());
+    w.clock.advance(minutes(30));
+    if (!uploads_before_stock) w.send("DELETE", "/photos/old");
+    if (!uploads_before_stock) w.put("/photos/cat", std::string(1000, 'x'));
+    w.clock.advance(hours(9) + minutes(30));
+    w.first = w.keeper("n1-b");
+    if (uploads_before_stock) w.put("/photos/new", std::string(50'000, 'x'));
+    REQUIRE(w.write_down().has_value());
+    std::vector<std::uint64_t> expected(10, 3600 * (uploads_before_stock ? 3000 : 1000));
+    if (!uploads_before_stock) expected[0] = 1800 * 3000 + 1800 * 1000;
+    CHECK(w.byte_seconds_by_hour(10) == expected);
+  }
+}
+
+TEST_CASE("what comes between the hour and its stock is not charged twice") {
+  World w;
+  w.clock.advance(std::chrono::microseconds(usage::kHour - w.clock.wall() % usage::kHour));
+  w.put("/photos");
+  w.put("/photos/small", "x");
+  for (const int passed : {0, 60}) {
+    w.clock.advance(minutes(passed));
+    REQUIRE(w.write_down().has_value());
+  }
+  w.clock.advance(minutes(61));
+  w.put("/photos/large", std::string(100'000, 'x'));
+  for (const int passed : {0, 59}) {
+    w.clock.advance(minutes(passed));
+    REQUIRE(w.write_down().has_value());
+  }
+  const auto by_hour = w.byte_seconds_by_hour(3);
+  CHECK(by_hour[0] + by_hour[1] + by_hour[2] == 3 * 3600 + 59 * 60 * 100'000);
 }
 
 TEST_CASE("idle hours get few pages, and each is still charged exactly") {
