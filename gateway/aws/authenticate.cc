@@ -111,11 +111,12 @@ S3Result<void> set_uncovered_payload_mode(const http::RequestHead& head, Authent
 }
 
 std::optional<Credential> find_credential(const SignedRequest& request, std::string_view access_key) {
-  return request.credentials.find(access_key, session_token(request));
+  return request.credentials.find_even_if_suspended(access_key, session_token(request));
 }
 
 S3Result<void> accept(const SignedRequest& request, const Credential& credential, Authentication& out) {
   if (credential.expires_us && request.now >= *credential.expires_us) return S3Error(kExpiredToken);
+  if (credential.identity->suspended && !request.config.admits_suspended) return S3Error(kAccountSuspended);
   out.access_key = credential.access_key;
   out.session_token = session_token(request);
   out.identity = credential.identity;

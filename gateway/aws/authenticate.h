@@ -19,6 +19,9 @@ namespace gabion::gateway::s3 {
 using iam::Credential;
 using iam::CredentialSource;
 
+// Only for a caller who has proved that it holds a key of the tenant.
+inline constexpr ErrorCode kAccountSuspended{"AccountProblem", 403, iam::kSuspendedText};
+
 // How the body is protected, from x-amz-content-sha256.
 enum class PayloadMode {
   unsigned_payload,          // UNSIGNED-PAYLOAD, presigned URLs
@@ -54,6 +57,7 @@ struct AuthConfig {
   std::vector<std::string> domains;
   bool signature_v2 = true;  // is accepted
   bool optional_payload_hash = false;  // without x-amz-content-sha256, the body counts as unsigned
+  bool admits_suspended = false;       // the caller checks Identity::suspended
 };
 
 S3Result<Authentication> authenticate(const http::RequestHead& head, const CredentialSource& credentials,

@@ -31,7 +31,7 @@ std::string claimed_access_key(const http::RequestHead& head) {
 std::string loggable_access_key(std::string key, const iam::CredentialSource* known) {
   constexpr std::size_t kKeyIdBytesMax = 20;
   const bool is_id = key.size() <= kKeyIdBytesMax && key.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789") == key.npos;
-  return is_id || (known != nullptr && known->find(key, {})) ? std::move(key) : std::string();
+  return is_id || (known != nullptr && known->find_even_if_suspended(key, {})) ? std::move(key) : std::string();
 }
 
 }  // namespace gabion::gateway::s3

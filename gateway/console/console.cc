@@ -216,6 +216,8 @@ task<Outcome<json::object>> Console::answer_user(Visit& visit) const {
     co_return state(visit);
   }
   if (visit.visitor->must_change_password) co_return Failure(kPasswordChangeRequired);
+  // The admin API still shows usage and bills.
+  if (visit.visitor->identity->suspended && !visit.route.starts_with("admin/")) co_return Failure(s3::kAccountSuspended);
   if (const OwnRoute* const route = find_own_route(visit.head.method, visit.route)) {
     OwnCall call{backend_, visit.exchange, *visit.visitor, {}};
     if (route->method == "POST") {
@@ -294,7 +296,7 @@ task<Outcome<Visitor>> Console::authenticate(Visit& visit, json::object body) co
   if (attempt.is_over_limit()) co_return too_many_sign_ins();
 
   // The sign-in page has one form, in which a root's access key takes the place of the name.
-  const bool names_key = visit.claimed.empty() && backend_.directory.find(form.user, {}).has_value();
+  const bool names_key = visit.claimed.empty() && backend_.directory.find_even_if_suspended(form.user, {}).has_value();
   Result<Visitor> visitor;
   if (names_key || body.contains("access_key")) {
     std::string access_key(trim(text_in(body, names_key ? "user" : "access_key")));
@@ -322,7 +324,8 @@ task<Outcome<>> Console::enter(Visit& visit, json::object body) const {
   visit.visitor.reset();
   CO_TRY(visit.visitor, co_await authenticate(visit, std::move(body)));
   visit.change = Visit::Change::began;
-  if (options_.on_sign_in) co_await options_.on_sign_in(visit.exchange, visit.visitor->identity);
+  const iam::IdentityPtr who = visit.visitor->identity;
+  if (options_.on_sign_in && !who->suspended) co_await options_.on_sign_in(visit.exchange, who);
   co_return Outcome<>();
 }
 

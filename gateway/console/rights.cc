@@ -52,6 +52,7 @@ json::object describe_session(const iam::api::Backend& backend, const http::Requ
   const iam::User* const user = tenant ? tenant->user(who.id) : nullptr;
   if (user != nullptr && !user->display_name().empty()) out["display_name"] = user->display_name();
   if (user != nullptr && !user->contact().address().empty()) out["mail_language"] = user->contact().language();
+  out["tenant_state"] = who.suspended ? "suspended" : tenant && tenant->data().tenant.read_only() ? "read-only" : "active";
   out["arn"] = who.arn;
   out["root"] = who.kind == iam::Identity::Kind::root;
   out["operator"] = who.operates;

@@ -43,7 +43,7 @@ task<Result<Visitor>> SignIn::with_password(Context ctx, iam::api::SignInForm fo
 
 task<Result<Visitor>> SignIn::with_root_key(Context ctx, std::string access_key, std::string secret_key) const {
   CO_CHECK(co_await backend_.directory.catch_up(ctx));
-  const auto known = backend_.directory.find(access_key, {});
+  const auto known = backend_.directory.find_even_if_suspended(access_key, {});
   const std::string digest = sha256(as_bytes(secret_key));
   const std::string expected = sha256(as_bytes(known ? known->secret_key : access_key));
   if (!equal_in_constant_time(digest, expected) || !known) co_return sign_in_failed();
@@ -61,7 +61,7 @@ task<Result<Visitor>> SignIn::with_root_key(Context ctx, std::string access_key,
 
 Result<Visitor> SignIn::as_vouched_user(std::string_view tenant_name, std::string_view user_id) const {
   const iam::TenantPtr tenant = backend_.directory.tenant(tenant_name);
-  const iam::IdentityPtr who = tenant ? tenant->identity(user_id) : nullptr;
+  const iam::IdentityPtr who = tenant ? tenant->identity_even_if_suspended(user_id) : nullptr;
   if (!who) return sign_in_failed();
   SessionClaims claims;
   claims.set_proof(SessionClaims::OPENID);
@@ -97,7 +97,7 @@ Result<Visitor> SignIn::open(std::string_view token) const {
   const WallMicros now = backend_.clock.wall();
   // Sessions of other kinds are lent to programs, which know their secrets.
   if (claims.kind() != SessionClaims::SIGNED_IN) return sign_in_failed();
-  const auto session = backend_.sessions.find(claims.access_key(), token);
+  const auto session = backend_.sessions.find_even_if_suspended(claims.access_key(), token);
   const iam::TenantPtr tenant = backend_.directory.tenant(claims.tenant());
   if (!session || !tenant || (session->identity->operates && !admits_operators_)) return sign_in_failed();
   if (now >= session->expires_us.value_or(0)) return sign_in_failed();

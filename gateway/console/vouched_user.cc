@@ -92,7 +92,7 @@ task<Result<std::string>> find_vouched_user(const iam::api::Backend& backend, Co
       forget_former_holders(data, changed);
       user = &changed;
     }
-    if (user == nullptr || user->disabled() || data.tenant.suspended()) return no_active_user(person.name);
+    if (user == nullptr || user->disabled()) return no_active_user(person.name);
     id = user->id();
     return {};
   };

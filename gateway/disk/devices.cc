@@ -65,6 +65,7 @@ task<Outcome<iam::api::SignedInUser>> check_login(const iam::api::Backend& accou
   if (attempt.is_over_limit()) co_return Failure(s3::kSlowDown, std::string(iam::api::SignInAttempt::kTooMany));
   auto user = co_await iam::api::check_sign_in(accounts, request.context, std::move(form));
   if (!user) co_return account_failure(request, user.error());
+  if (user->identity->suspended) co_return Failure(s3::kAccountSuspended);
   co_return *std::move(user);
 }
 

@@ -1,5 +1,6 @@
 #include "common/encoding.h"
 #include "gateway/iam/account_edits.h"
+#include "gateway/iam/limit_rules.h"
 
 namespace gabion::gateway::iam {
 namespace {
@@ -9,19 +10,41 @@ constexpr std::uint64_t kBandwidthMin = 64 * KiB;
 constexpr std::size_t kBucketNameMax = 63;
 constexpr std::size_t kContainerNameMax = 256;
 
+bool is_of_users(Limited::Kind kind) { return kind == Limited::Kind::user || kind == Limited::Kind::new_users; }
+
 Result<void> check_limits(const Limits& limits, Limited::Kind kind) {
   if ((limits.has_buckets() || limits.has_soft_buckets()) && kind == Limited::Kind::bucket) {
     return Error(Errc::invalid, "a bucket count limit applies only to tenants and users");
   }
-  if (limits.has_deduplicate() && kind == Limited::Kind::user) {
+  if (limits.has_deduplicate() && is_of_users(kind)) {
     return Error(Errc::invalid, "deduplication is set for tenants and buckets, not for users");
   }
-  if (limits.has_compress() && kind == Limited::Kind::user) {
+  if (limits.has_compress() && is_of_users(kind)) {
     return Error(Errc::invalid, "compression is set for tenants and buckets, not for users");
   }
   for (const std::uint64_t rate : {limits.bytes_in_per_second(), limits.bytes_out_per_second()}) {
     if (rate != 0 && rate < kBandwidthMin) return Error(Errc::invalid, "the minimum bandwidth limit is 64 KiB per second");
   }
+  return check_below_ceiling(limits);
+}
+
+Accounts::LimitsEdit with_ceiling(Accounts::LimitsEdit edit) {
+  return [edit = std::move(edit)](Limits& limits) {
+    edit(limits);
+    Limits& ceiling = *limits.mutable_ceiling();
+    edit(ceiling);
+    ceiling.clear_deduplicate();
+    ceiling.clear_compress();
+    if (ceiling.ByteSizeLong() == 0) limits.clear_ceiling();
+  };
+}
+
+Result<void> edit_defaults(Tenant& tenant, const Accounts::LimitsEdit& edit, Limited::Kind kind) {
+  Limits& limits = is_of_users(kind) ? *tenant.mutable_new_users() : *tenant.mutable_new_tenants();
+  edit(limits);
+  TRY_OK(check_limits(limits, kind));
+  if (tenant.new_users().ByteSizeLong() == 0) tenant.clear_new_users();
+  if (tenant.new_tenants().ByteSizeLong() == 0) tenant.clear_new_tenants();
   return {};
 }
 
@@ -63,7 +86,16 @@ task<Result<void>> Accounts::set_limits(Context ctx, Actor actor, Limited what, 
   Limits asked;
   edit(asked);
   if (asked.has_compress()) CO_CHECK(co_await check_level(*options_.metadata, ctx, metadata::kLevelCompression, "compression"));
-  co_return co_await change(ctx, std::move(actor), [what = std::move(what), edit = std::move(edit)](TenantData& data) {
+  const bool is_default = what.kind == Limited::Kind::new_users || what.kind == Limited::Kind::new_tenants;
+  if (what.kind == Limited::Kind::new_tenants && (!actor.by->operates || actor.tenant != kDefaultTenant)) {
+    co_return Error(Errc::invalid, "only an operator sets the limits of new tenants, in the tenant 'default'");
+  }
+  const auto hosting = co_await check_level(*options_.metadata, ctx, metadata::kLevelHosting, "a default limit");
+  if (!hosting && (is_default || hosting.error().code != Errc::conflict)) co_return hosting;
+  const bool tenant_may_edit = what.kind != Limited::Kind::tenant && what.kind != Limited::Kind::new_tenants;
+  if (hosting && actor.by->operates && tenant_may_edit) edit = with_ceiling(std::move(edit));
+  co_return co_await change(ctx, std::move(actor), [is_default, &what, &edit](TenantData& data) {
+    if (is_default) return edit_defaults(data.tenant, edit, what.kind);
     if (what.kind == Limited::Kind::tenant) return edit_limits(data.tenant, edit, what.kind);
     if (what.kind == Limited::Kind::bucket) return edit_bucket(data, what.name, edit);
     const auto found = find(data.users, "user", what.name);

@@ -1,7 +1,7 @@
 #include <algorithm>
 
 #include "common/storage_classes.h"
-#include "gateway/iam/accounts.h"
+#include "gateway/iam/account_edits.h"
 #include "gateway/iam/names.h"
 #include "gateway/iam/record_names.h"
 #include "gateway/policy/account_number.h"
@@ -16,6 +16,8 @@ Result<void> check_operates(const Identity& by) {
   if (by.operates) return {};
   return Error(Errc::denied, "only the root user of the default tenant manages tenants");
 }
+
+Error default_tenant_stays() { return {Errc::invalid, "the default tenant operates the cluster and cannot be deleted"}; }
 
 void write_tenant(metadata::ChangeRecords& change, const Tenant& tenant) {
   metadata::Record& record = *change.add_records();
@@ -115,6 +117,8 @@ task<Result<NewKey>> Accounts::create_tenant(Context ctx, IdentityPtr by, std::s
     CO_CHECK(check_email(*options_.directory, name, more.email));
     CO_TRY(std::string names_of, find_names(*options_.directory, more.names_of));
     tenant.set_names_of(std::move(names_of));
+    const TenantPtr cluster = options_.directory->tenant(kDefaultTenant);
+    if (cluster->data().tenant.has_new_tenants()) *tenant.mutable_limits() = cluster->data().tenant.new_tenants();
     metadata::ChangeRecords change;
     expect(change, std::string(kTenantsRecord), options_.directory->tenants_revision());
     change.add_records()->set_key(std::string(kTenantsRecord));
@@ -143,11 +147,41 @@ task<Result<void>> Accounts::change_tenant(Context ctx, IdentityPtr by, std::str
   });
 }
 
-task<Result<void>> Accounts::suspend_tenant(Context ctx, IdentityPtr by, std::string name, bool suspended) {
+task<Result<void>> Accounts::set_tenant_state(Context ctx, IdentityPtr by, std::string name, TenantState state) {
   CO_CHECK(check_operates(*by));
-  if (name == kDefaultTenant) co_return Error(Errc::invalid, "the default tenant operates the cluster and cannot be suspended");
-  co_return co_await change(ctx, Actor(by, name), [suspended](TenantData& data) {
-    data.tenant.set_suspended(suspended);
+  if (name == kDefaultTenant) {
+    co_return Error(Errc::invalid, "the default tenant operates the cluster and cannot be suspended or restricted");
+  }
+  if (state == TenantState::read_only) {
+    CO_CHECK(co_await check_level(*options_.metadata, ctx, metadata::kLevelHosting, "a read-only tenant"));
+  }
+  co_return co_await change(ctx, Actor(by, name), [state](TenantData& data) -> Result<void> {
+    if (data.tenant.has_deletion()) return Error(Errc::conflict, "the tenant is being deleted");
+    data.tenant.set_suspended(state == TenantState::suspended);
+    data.tenant.set_read_only(state == TenantState::read_only);
+    return {};
+  });
+}
+
+task<Result<void>> Accounts::check_deletable(Context ctx, std::string name) {
+  if (name == kDefaultTenant) co_return default_tenant_stays();
+  co_return co_await check_level(*options_.metadata, ctx, metadata::kLevelHosting, "the job that deletes a tenant");
+}
+
+task<Result<TenantDeletion>> Accounts::order_deletion(Context ctx, std::string name, TenantDeletion order) {
+  CO_CHECK(co_await check_deletable(ctx, name));
+  const Edit mark = [&order](TenantData& data) {
+    if (data.tenant.has_deletion()) order = data.tenant.deletion();
+    *data.tenant.mutable_deletion() = order;
+    return Result<void>();
+  };
+  CO_CHECK(co_await change(ctx, Actor(root_of(std::string(kDefaultTenant)), name), mark));
+  co_return order;
+}
+
+task<Result<void>> Accounts::withdraw_deletion(Context ctx, std::string name) {
+  return change(ctx, Actor(root_of(std::string(kDefaultTenant)), std::move(name)), [](TenantData& data) {
+    data.tenant.clear_deletion();
     return Result<void>();
   });
 }
@@ -186,7 +220,7 @@ task<Result<bool>> Accounts::delete_some(Context ctx, const TenantView& tenant) 
 
 task<Result<void>> Accounts::delete_tenant(Context ctx, IdentityPtr by, std::string name) {
   CO_CHECK(check_operates(*by));
-  if (name == kDefaultTenant) co_return Error(Errc::invalid, "the default tenant operates the cluster and cannot be deleted");
+  if (name == kDefaultTenant) co_return default_tenant_stays();
   for (int attempt = 0; attempt < kTenantAttempts; ++attempt) {
     CO_TRY(const TenantPtr now, co_await tenant(ctx, name));
     CO_TRY(const bool gone, co_await delete_some(ctx, *now));

@@ -8,6 +8,7 @@
 #include "gateway/iam/changed_entities.h"
 #include "gateway/iam/departures.h"
 #include "gateway/iam/group_history.h"
+#include "gateway/iam/limit_rules.h"
 #include "gateway/iam/names.h"
 #include "gateway/iam/notices.h"
 #include "gateway/iam/record_names.h"
@@ -109,6 +110,7 @@ task<Result<void>> Accounts::change(Context ctx, Actor actor, Edit edit) {
     if (actor.precondition) CO_CHECK(actor.precondition(data));
     CO_CHECK(edit(data));
     CO_CHECK(check_authority(*actor.by, now->data(), data));
+    give_default_limits(*now, data);
     if (std::ranges::any_of(data.groups.all(), [](const auto& group) { return group.second->disabled(); })) {
       CO_CHECK(co_await check_level(*options_.metadata, ctx, metadata::kLevelMinio, "a disabled group"));
     }

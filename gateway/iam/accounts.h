@@ -61,6 +61,8 @@ struct TenantChange {
   std::optional<std::string> storage_class = std::nullopt;  // see Tenant.storage_class
 };
 
+enum class TenantState { active, read_only, suspended };
+
 struct NewKey {
   std::string id;
   std::string secret;  // told this once
@@ -96,7 +98,7 @@ struct NewPassword {
 
 // What has limits.
 struct Limited {
-  enum class Kind { tenant, user, bucket };
+  enum class Kind { tenant, user, bucket, new_users, new_tenants };  // the last two are defaults
   Kind kind = Kind::tenant;
   std::string name;  // of the user or bucket
 };
@@ -140,9 +142,21 @@ class Accounts {
   task<Result<NewKey>> create_tenant(Context ctx, IdentityPtr by, std::string name, NewTenant more = NewTenant());
   // not_found: the cluster has no such storage class.
   task<Result<void>> change_tenant(Context ctx, IdentityPtr by, std::string name, TenantChange change);
-  task<Result<void>> suspend_tenant(Context ctx, IdentityPtr by, std::string name, bool suspended);
+  // conflict while the tenant is being deleted.
+  task<Result<void>> set_tenant_state(Context ctx, IdentityPtr by, std::string name, TenantState state);
+  // For order_deletion(). conflict below metadata::kLevelHosting.
+  task<Result<void>> check_deletable(Context ctx, std::string name);
+  // Returns the order that counts, which is an earlier one if there is one.
+  task<Result<TenantDeletion>> order_deletion(Context ctx, std::string name, TenantDeletion order);
+  // The tenant has its former state again.
+  task<Result<void>> withdraw_deletion(Context ctx, std::string name);
   // conflict while it has buckets. Goes on where an earlier call was broken off.
   task<Result<void>> delete_tenant(Context ctx, IdentityPtr by, std::string name);
+
+  // --- Admin keys. The caller has authorized the request ---
+  // Draws `wanted.key`. conflict below metadata::kLevelHosting.
+  task<Result<NewKey>> create_admin_key(Context ctx, AdminKey wanted);
+  task<Result<void>> revoke_admin_key(Context ctx, std::string name);  // or its access key
 
   // --- Swift. The caller has authorized the request. conflict, naming `upgrade finish`, below metadata::kLevelSwift ---
   // Compare-and-swap of SwiftAccount::content: `edit` changes the newest content in place, and is called again if another change
@@ -155,7 +169,7 @@ class Accounts {
 
   // --- Limits: of the tenant for who operates the cluster, of its users and buckets for its root as well ---
   using LimitsEdit = std::function<void(Limits&)>;
-  // A bucket need not exist yet.
+  // A bucket need not exist yet. denied: an operator has set a lower one.
   task<Result<void>> set_limits(Context ctx, Actor actor, Limited what, LimitsEdit edit);
 
   // --- Users and their keys ---

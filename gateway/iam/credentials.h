@@ -51,6 +51,15 @@ struct Credential {
   bool signed_in = false;                     // with a password, at the console
 };
 
+inline std::optional<Credential> unless_suspended(std::optional<Credential> found) {
+  if (found && found->identity->suspended) found.reset();
+  return found;
+}
+
+inline constexpr const char* kSuspended = "tenant_suspended";  // the reason of an error
+inline constexpr std::string_view kSuspendedText = "This account is suspended. Please contact the operator of the service.";
+inline Error account_suspended() { return {Errc::denied, std::string(kSuspendedText), {.reason = kSuspended}}; }
+
 class Limits;
 class TenantView;
 
@@ -62,6 +71,7 @@ struct TenantTraits {
   bool shares_names = false;   // with others: then everybody learns which are taken, as among the accounts of AWS
   std::string public_access;   // see Tenant.public_access
   bool suspended = false;      // its buckets answer nobody
+  bool read_only = false;      // nothing is stored in its buckets
   std::shared_ptr<const Limits> class_quotas;  // nullptr unless its limits have quotas for storage classes
 };
 
@@ -79,6 +89,10 @@ class CredentialSource {
   // `session_token` is the one that came with the request, "" when none did. A key that needs one is not found without it, and a
   // key that has none is not found with one.
   virtual std::optional<Credential> find(std::string_view access_key, std::string_view session_token) const = 0;
+  // For a caller that verifies the secret, and then checks Identity::suspended, to tell the key's holder why it is refused.
+  virtual std::optional<Credential> find_even_if_suspended(std::string_view access_key, std::string_view session_token) const {
+    return find(access_key, session_token);
+  }
   // Whether there is a tenant of this name, whom others may grant something.
   virtual bool has_tenant(std::string_view) const { return false; }
   // The tenant that `account` stands for: itself, unless it is the account number of a tenant (policy/account_number.h).

@@ -73,6 +73,10 @@ task<void> Directory::follow() {
 // --- What requests ask ---
 
 std::optional<Credential> Directory::find(std::string_view access_key, std::string_view session_token) const {
+  return unless_suspended(find_even_if_suspended(access_key, session_token));
+}
+
+std::optional<Credential> Directory::find_even_if_suspended(std::string_view access_key, std::string_view session_token) const {
   if (!session_token.empty()) return std::nullopt;
   if (const auto root = root_.load(); access_key == root->access_key) return *root;
   const auto now = snapshot_.load();
@@ -120,7 +124,8 @@ TenantTraits Directory::traits(std::string_view tenant_name) const {
     const Tenant& tenant = it->second->data().tenant;
     if (!tenant.names_of().empty()) out.names = tenant.names_of();
     out.public_access = tenant.public_access();
-    out.suspended = tenant.suspended();
+    out.suspended = is_suspended(tenant);
+    out.read_only = tenant.read_only();
     if (!tenant.limits().classes().empty()) out.class_quotas = {it->second, &tenant.limits()};
   }
   out.shares_names = now->shared_names.contains(out.names);

@@ -43,6 +43,7 @@ class Directory final : public CredentialSource {
   task<void> stop();
 
   std::optional<Credential> find(std::string_view access_key, std::string_view session_token) const override;
+  std::optional<Credential> find_even_if_suspended(std::string_view access_key, std::string_view session_token) const override;
   bool has_tenant(std::string_view name) const override { return tenant(name) != nullptr; }
   std::string tenant_named(std::string_view account) const override;
   bool deduplicates(std::string_view tenant_name, std::string_view bucket) const override;

@@ -53,6 +53,8 @@ struct Identity {
   bool device = false;                  // a device's key, or a session made from one: it may use no bucket but disks
   bool operates = false;                // may use the admin API of the cluster: root of the default tenant, never narrowed
   bool is_signed_in_operator = false;   // a console session of that root or of an operator. On the admin port, it also operates
+  bool suspended = false;               // its tenant is. Only the lookups named "even_if_suspended" return such an identity
+  std::vector<std::string> admin_permissions;  // not empty: an admin key
 };
 
 using IdentityPtr = std::shared_ptr<const Identity>;

@@ -16,7 +16,7 @@ PolicyPtr stand_in_policy(StandInRights rights) {
 
 IdentityPtr make_stand_in(const Directory& directory, std::string_view tenant, std::string_view name, StandInRights rights) {
   const TenantPtr view = directory.tenant(tenant);
-  if (!view || view->data().tenant.suspended()) return nullptr;
+  if (!view || is_suspended(view->data().tenant)) return nullptr;
   auto identity = std::make_shared<Identity>();
   identity->kind = Identity::Kind::federated;
   identity->tenant = tenant;

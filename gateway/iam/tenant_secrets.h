@@ -16,6 +16,7 @@ inline std::string openid_owner(const User& user) { return "openid/" + user.id()
 template <class Visit>
 void for_each_secret(Tenant& tenant, const Visit& visit) {
   for (AccessKey& key : *tenant.mutable_keys()) visit(*key.mutable_secret(), key.id());
+  for (AdminKey& key : *tenant.mutable_admin_keys()) visit(*key.mutable_key()->mutable_secret(), key.key().id());
   if (!tenant.swift().empty()) visit(*tenant.mutable_swift(), swift_owner(tenant));
   if (!tenant.document_key().empty()) visit(*tenant.mutable_document_key(), document_key_owner(tenant));
   if (tenant.has_ldap()) visit(*tenant.mutable_ldap()->mutable_password(), ldap_owner(tenant));

@@ -88,7 +88,6 @@ TenantView::TenantView(TenantData data, const SecretBox& box, const TenantView* 
     const Parsed& parsed = *parsed_.at(policy.get());
     if (parsed.sound) managed_[make_arn(this->name(), "policy", policy->path(), policy->name())] = parsed.policies.front();
   }
-  if (data_.tenant.suspended()) return;
   const TenantView* const same = before != nullptr && shares_with(*before) ? before : nullptr;
   make_identities(data_.users, Identity::Kind::user, "user", same);
   make_identities(data_.roles, Identity::Kind::role, "role", same);
@@ -96,19 +95,42 @@ TenantView::TenantView(TenantData data, const SecretBox& box, const TenantView* 
   // and a key from here that was deleted may still be known where the news do not arrive.
   auto root = std::make_shared<Identity>(*root_of(this->name(), data_.tenant.id()));
   root->operates = false;
+  root->suspended = is_suspended(data_.tenant);
   identities_[root->id] = root;
   Parsed keys;
   add_keys(keys, data_.tenant.keys(), box);
   add_keys(keys, root);
+  add_admin_keys(box);
+}
+
+void TenantView::add_admin_keys(const SecretBox& box) {
+  for (const AdminKey& key : data_.tenant.admin_keys()) {
+    auto secret = box.open(key.key().secret(), key.key().id());
+    if (!secret) LOG(error, "iam", "rejecting an admin key that cannot be read", field("name", key.name()));
+    if (!secret || key.key().inactive()) continue;
+    auto identity = std::make_shared<Identity>();
+    identity->kind = Identity::Kind::service;
+    identity->tenant = name();
+    identity->id = key.key().id();
+    identity->name = key.name();
+    identity->arn = make_arn(name(), "admin-key", "/", key.name());
+    identity->admin_permissions.assign(key.permissions().begin(), key.permissions().end());
+    admin_keys_.push_back({key.key().id(), *std::move(secret), std::move(identity)});
+    if (key.expires_us() != 0) admin_keys_.back().expires_us = key.expires_us();
+  }
 }
 
 // Identities that were made from an entity then are still right.
 bool TenantView::shares_with(const TenantView& before) const {
   return before.data_.groups.all() == data_.groups.all() && before.data_.policies.all() == data_.policies.all() &&
-         !before.data_.tenant.suspended();
+         is_suspended(before.data_.tenant) == is_suspended(data_.tenant);
 }
 
 IdentityPtr TenantView::identity(std::string_view id) const {
+  return is_suspended(data_.tenant) ? nullptr : identity_even_if_suspended(id);
+}
+
+IdentityPtr TenantView::identity_even_if_suspended(std::string_view id) const {
   const auto it = identities_.find(std::string(id));
   return it == identities_.end() ? nullptr : it->second;
 }
@@ -144,6 +166,7 @@ template <class T>
 IdentityPtr TenantView::make_identity(const T& entity, Identity::Kind kind, std::string_view kind_name) const {
   auto identity = std::make_shared<Identity>();
   identity->kind = kind;
+  identity->suspended = is_suspended(data_.tenant);
   identity->tenant = name();
   identity->account = data_.tenant.id();
   identity->id = entity.id();
@@ -184,7 +207,7 @@ void TenantView::make_identities(const Named<T>& entities, Identity::Kind kind, 
       if (entity->disabled() || std::ranges::any_of(entity->groups(), is_disabled)) continue;
     }
     IdentityPtr identity;
-    if (before != nullptr && before->parsed_.contains(entity.get())) identity = before->identity(entity->id());
+    if (before != nullptr && before->parsed_.contains(entity.get())) identity = before->identity_even_if_suspended(entity->id());
     if (!identity) identity = make_identity(*entity, kind, kind_name);
     if (!identity) continue;
     add_keys(*parsed_.at(entity.get()), identity);

@@ -8,9 +8,10 @@
 #include <unordered_map>
 #include <vector>
 
-#include "gateway/iam/identity.h"
+#include "gateway/iam/credentials.h"
 #include "gateway/iam/secret_box.h"
 #include "gateway/iam/tenant_data.h"
+#include "gateway/iam/tenant_state.h"
 
 namespace gabion::gateway::iam {
 
@@ -32,13 +33,16 @@ class TenantView {
   // By the id that is never given twice: of a user, of a role (whose sessions are made from it), or of the tenant for its root.
   // nullptr: there is nobody, or he is not let in.
   IdentityPtr identity(std::string_view id) const;
+  IdentityPtr identity_even_if_suspended(std::string_view id) const;
   // Of the id, let in or not; nullptr: there is none.
   const User* user(std::string_view id) const;
   const Group* group(std::string_view id) const;
   // The version that counts, of a managed policy of the tenant or one that all have. nullptr: there is none.
   PolicyPtr policy(std::string_view arn) const;
-  // That may sign now.
+  // That may sign now, unless the tenant is suspended.
   const std::vector<Key>& keys() const { return keys_; }
+  // They are not among keys(), so that only the admin API knows them.
+  const std::vector<Credential>& admin_keys() const { return admin_keys_; }
 
  private:
   // What an entity says, read once.
@@ -67,6 +71,7 @@ class TenantView {
   template <class T>
   void make_identities(const Named<T>& entities, Identity::Kind kind, std::string_view kind_name, const TenantView* before);
   void add_keys(const Parsed& parsed, const IdentityPtr& owner);
+  void add_admin_keys(const SecretBox& box);
   bool shares_with(const TenantView& before) const;
 
   const TenantData data_;
@@ -76,6 +81,7 @@ class TenantView {
   std::unordered_map<std::string_view, const User*> users_;                    // by id
   std::unordered_map<std::string_view, const Group*> groups_;                  // by id
   std::vector<Key> keys_;
+  std::vector<Credential> admin_keys_;
 };
 
 using TenantPtr = std::shared_ptr<const TenantView>;

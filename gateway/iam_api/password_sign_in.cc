@@ -21,7 +21,7 @@ task<Result<bool>> check_sign_in_code(const Backend& backend, Context ctx, Ident
 
 // A local user hides an entry of the same name in the directory.
 bool asks_directory(const TenantPtr& tenant, const std::string& name) {
-  if (!tenant || !tenant->data().tenant.has_ldap() || tenant->data().tenant.suspended()) return false;
+  if (!tenant || !tenant->data().tenant.has_ldap()) return false;
   const User* const user = tenant->data().users.find(name);
   return user == nullptr || is_directory_user(tenant->data().tenant, *user);
 }
@@ -68,7 +68,7 @@ task<Result<SignedInUser>> check_sign_in(const Backend& backend, Context ctx, Si
   CO_TRY(const auto id, co_await std::move(check));
   const TenantPtr tenant = backend.directory.tenant(form.tenant);
   if (out.by_directory) out.tenant = tenant;  // the user may be new
-  out.identity = id && tenant ? tenant->identity(*id) : nullptr;
+  out.identity = id && tenant ? tenant->identity_even_if_suspended(*id) : nullptr;
   if (!out.identity) co_return sign_in_failed();
   const bool has_code = !form.code.empty();
   CO_TRY(const bool good, co_await check_sign_in_code(backend, ctx, out.identity, *tenant, std::move(form.code)));

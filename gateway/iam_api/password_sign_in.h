@@ -47,7 +47,7 @@ struct SignedInUser {
   bool by_directory = false;
 };
 
-// sign_in_failed() if anything is wrong. exhausted: too many attempts.
+// sign_in_failed() if anything is wrong. exhausted: too many attempts. The caller must check Identity::suspended.
 task<Result<SignedInUser>> check_sign_in(const Backend& backend, Context ctx, SignInForm form);
 // denied, without telling what was wrong.
 inline constexpr const char *kWrongSignIn = "wrong_sign_in", *kLacksCode = "lacks_code";  // the reasons of these two

@@ -70,17 +70,19 @@ void become_federated(Identity& identity, const SessionClaims& claims, const Pol
 bool is_asker_let_in(const Directory& directory, const SessionClaims& claims) {
   if (claims.asker().empty()) return true;
   const TenantPtr tenant = directory.tenant(claims.asker_tenant());
-  return tenant && tenant->identity(claims.asker());
+  // The session of a suspended tenant carries that mark itself.
+  const bool is_own = claims.asker_tenant() == claims.tenant();
+  return tenant && (is_own ? tenant->identity_even_if_suspended(claims.asker()) : tenant->identity(claims.asker()));
 }
 
 IdentityPtr parent_of(const Directory& directory, const SessionClaims& claims) {
-  const auto parent = directory.find(claims.parent_key(), {});
+  const auto parent = directory.find_even_if_suspended(claims.parent_key(), {});
   return parent && parent->identity->id == claims.principal() ? parent->identity : nullptr;
 }
 
 bool has_same_secret(const Directory& directory, const SessionClaims& claims) {
   if (claims.parent_digest().empty()) return true;
-  const auto parent = directory.find(claims.parent_key(), {});
+  const auto parent = directory.find_even_if_suspended(claims.parent_key(), {});
   return parent && equal_in_constant_time(sha256(as_bytes(parent->secret_key)), claims.parent_digest());
 }
 
@@ -98,11 +100,11 @@ IdentityPtr Sessions::signed_in_as(const SessionClaims& claims, const TenantView
     const User* const user = tenant.user(claims.principal());
     const bool holds = user != nullptr && user->has_password() && claims.sign_outs() == user->password().sign_outs() &&
                        claims.parent_key() == std::to_string(user->password().changed_us());
-    return holds ? tenant.identity(user->id()) : nullptr;
+    return holds ? tenant.identity_even_if_suspended(user->id()) : nullptr;
   }
   if (claims.sign_outs() != sign_outs_of(tenant, claims.principal())) return nullptr;
   if (claims.proof() == SessionClaims::OPENID || claims.proof() == SessionClaims::LDAP)
-    return tenant.identity(claims.principal());
+    return tenant.identity_even_if_suspended(claims.principal());
   return parent_of(directory_, claims);
 }
 
@@ -112,7 +114,7 @@ IdentityPtr Sessions::owner_of(const SessionClaims& claims, const TenantView& te
   if (claims.kind() != SessionClaims::ROLE) return parent_of(directory_, claims);
   const Role* const role = tenant.data().roles.find(claims.role());
   if (role == nullptr || role->id() != claims.principal() || claims.issued_us() <= role->revoked_us()) return nullptr;
-  return tenant.identity(role->id());
+  return tenant.identity_even_if_suspended(role->id());
 }
 
 Result<IdentityPtr> Sessions::make_identity(const SessionClaims& claims, const TenantView& tenant) const {
@@ -157,7 +159,11 @@ Result<SessionClaims> Sessions::claims_of(std::string_view token) const {
 }
 
 std::optional<Credential> Sessions::find(std::string_view access_key, std::string_view session_token) const {
-  if (session_token.empty()) return directory_.find(access_key, session_token);
+  return unless_suspended(find_even_if_suspended(access_key, session_token));
+}
+
+std::optional<Credential> Sessions::find_even_if_suspended(std::string_view access_key, std::string_view session_token) const {
+  if (session_token.empty()) return directory_.find_even_if_suspended(access_key, session_token);
   const std::string token(session_token);
   Shard& shard = shards_[std::hash<std::string>()(token) % shards_.size()];
   const std::lock_guard lock(shard.mutex);
@@ -190,6 +196,7 @@ Result<Sessions::Issued> Sessions::issue(SessionClaims claims) const {
   claims.set_secret_key(make_secret(rng_));
   Issued out;
   TRY(out.identity, make_identity(claims, *tenant));
+  if (out.identity->suspended && claims.kind() != SessionClaims::SIGNED_IN) return account_suspended();
   TRY(out.token, seal_session(session_key(master_.current()), claims, rng_));
   out.access_key = claims.access_key();
   out.secret_key = claims.secret_key();

@@ -29,6 +29,7 @@ class Sessions final : public CredentialSource {
       : master_(std::move(master)), directory_(directory), rng_(rng) {}
 
   std::optional<Credential> find(std::string_view access_key, std::string_view session_token) const override;
+  std::optional<Credential> find_even_if_suspended(std::string_view access_key, std::string_view session_token) const override;
   bool has_tenant(std::string_view name) const override { return directory_.has_tenant(name); }
   std::string tenant_named(std::string_view account) const override { return directory_.tenant_named(account); }
   TenantPtr tenant(std::string_view name) const override { return directory_.tenant(name); }

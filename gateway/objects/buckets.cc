@@ -167,7 +167,7 @@ task<Outcome<std::optional<KnownBucket>>> Buckets::peek(const Call& call, const 
   std::optional<KnownBucket> out;
   if (!found) co_return out;
   const iam::TenantTraits owner = backend_.credentials.traits(found->owner());
-  if (owner.suspended) co_return out;
+  if (owner.suspended && !call.inspects) co_return out;
   out.emplace().record = *std::move(found);
   out->shown = bucket.name;
   CO_CHECK(co_await read_settings(backend_, call, *out, owner));
@@ -189,6 +189,11 @@ task<Outcome<>> Buckets::create(Call& call, const NewBucket& bucket, metadata::B
   const StatedFact region(call, "s3:locationconstraint", backend_.options.region);
   CO_CHECK(authorize_settings(backend_, call, planned, bucket));
   CO_TRY(const std::string account, account_of(backend_, call, tenant));
+  // Programs create the bucket that they use whenever they start.
+  if (const auto may_store = check_may_store(backend_, call, tenant); !may_store) {
+    const auto found = co_await backend_.metadata.bucket(call.context, planned.record.name());
+    if (!found) co_return may_store;
+  }
 
   metadata::Command command;
   metadata::CreateBucket& create = *command.mutable_create_bucket();

@@ -10,6 +10,9 @@ template <class T = void>
 using Outcome = s3::S3Result<T>;
 
 inline constexpr s3::ErrorCode kQuotaExceeded{"QuotaExceeded", 403, "The quota is used up."};
+inline constexpr s3::ErrorCode kAccountReadOnly{
+    "AccountReadOnly", 403,
+    "This account is read-only: you can download and delete, but not store. Please contact the operator of the service."};
 inline constexpr s3::ErrorCode kTooManyBuckets{"TooManyBuckets", 400, "You have attempted to create more buckets than allowed"};
 inline constexpr s3::ErrorCode kNoSuchEncryptionKey{"KMS.NotFoundException", 400, "The key does not exist."};
 inline constexpr s3::ErrorCode kMalformedPolicy{"MalformedPolicy", 400,

@@ -71,7 +71,7 @@ std::string claimed_tenant(const Service& service, const Request& request, const
     key = credential.empty() ? form_fields->get("awsaccesskeyid") : credential.substr(0, credential.find('/'));
     token = form_fields->get("x-amz-security-token");
   }
-  const auto claimed = service.credentials.find(key, token);
+  const auto claimed = service.credentials.find_even_if_suspended(key, token);
   return claimed && claimed->identity ? claimed->identity->tenant : std::string(iam::kDefaultTenant);
 }
 

@@ -85,6 +85,7 @@ task<Outcome<>> SwiftHandler::identify(Request& request, const Grant& grant) con
   if (caller && caller->identity && request.target.account.starts_with(kServiceAccountPrefix)) {
     caller = co_await add_service_token(service_.authenticator, request, *std::move(caller));
   }
+  if (!caller && caller.error().is(iam::kSuspended)) co_return Failure(s3::kAccountSuspended);
   if (!caller && caller.error().code == Errc::denied) co_return Failure(kUnauthorized);
   if (!caller) co_return Failure(s3::kServiceUnavailable, "The token cannot be checked at the moment. Please try again.");
   request.identity = std::move(caller->identity);

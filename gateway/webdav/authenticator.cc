@@ -30,7 +30,7 @@ task<Outcome<>> Authenticator::identify(Request& request) {
   if (!sent || (sender == Sender::window && has_suffix)) co_return Failure(kNoCredentials);
   if (has_suffix) sent->user.resize(sent->user.size() - kExtensionSuffix.size());
   CO_CHECK(co_await layer_.catch_up(request.context));
-  auto credential = layer_.credentials().find(sent->user, {});
+  auto credential = layer_.credentials().find_even_if_suspended(sent->user, {});
   // An unknown name stays out of the audit log, as it may be a secret that was typed into the wrong field.
   if (credential) request.claimed_key = sent->user;
   if (throttle_.is_blocked(head.peer, sent->user)) {
@@ -42,6 +42,7 @@ task<Outcome<>> Authenticator::identify(Request& request) {
     co_return Failure(kWrongCredentials);
   }
   throttle_.note_success(head.peer, sent->user);
+  if (credential->identity->suspended) co_return Failure(s3::kAccountSuspended);
   if (credential->last_use) credential->last_use->note(layer_.clock().wall(), iam::Service::s3);
   request.set_caller(std::move(credential->identity), std::move(credential->access_key));
   request.set_tenant(request.identity->tenant);

@@ -149,6 +149,8 @@ def check_answers(drives, manifest, when):
         answer = answer_to(request, drives, manifest["keys"], node=number)
         if request.get("key") == "kept/retention":  # 0.1.0 reported this hold, which was never set, as OFF
             recorded.pop(".headers.x-amz-object-lock-legal-hold", None)
+        if request.get("who") == "suspended":  # up to 0.5.0, its key was called unknown
+            recorded[".code"] = "AccountProblem"
         if request.get("protocol") in ("dav", "link"):  # here the server chooses it
             recorded.pop(".headers.cache-control", None)
         problems += [f"{request}: {text}" for text in differences(recorded, answer)]

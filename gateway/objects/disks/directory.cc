@@ -252,6 +252,7 @@ task<Outcome<>> Disks::create(Call& call, const NewDisk& disk) const {
   if (!call.identity) co_return Failure(s3::kAccessDenied);
   CO_CHECK(co_await begin_within_limits(backend_, call));
   CO_CHECK(authorize_in_tenant(backend_, call, call.identity->tenant, "s3:CreateBucket", disk.name));
+  CO_CHECK(check_may_store(backend_, call, call.identity->tenant));
   if (!is_valid_bucket_name(disk.name)) {
     co_return Failure(s3::kInvalidBucketName,
                       "A disk's name has 3 to 63 lower-case letters, digits, dots and hyphens, as that of an S3 bucket.");

@@ -144,7 +144,9 @@ task<Outcome<>> find_bucket(const Backend& backend, const Call& call, const Buck
   }
   const iam::TenantTraits owner = backend.credentials.traits(found->owner());
   // The access logs of the time before a suspension would be lost otherwise.
-  if (owner.suspended && !(call.service && call.service->name == kLogService)) co_return Failure(s3::kAccessDenied);
+  if (owner.suspended && !call.inspects && !(call.service && call.service->name == kLogService)) {
+    co_return Failure(s3::kAccessDenied);
+  }
   if (ref.expected_owner && !policy::is_account_of(*ref.expected_owner, found->owner())) co_return Failure(s3::kAccessDenied);
   if (requester_pays(call, *found) && (!who || !call.agrees_to_pay)) co_return Failure(s3::kAccessDenied);
   auto access = cached_access(backend, *found);

@@ -50,8 +50,16 @@ task<Outcome<>> begin_within_limits(const Backend& backend, Call& call) {
   co_return Outcome<>();
 }
 
+Outcome<> check_may_store(const Backend& backend, const Call& call, std::string_view tenant) {
+  if (!backend.credentials.traits(tenant).read_only || (call.service && call.service->name == kLogService)) return {};
+  // The holder of a link or a temporary URL acts as its creator, but is a stranger.
+  const bool is_member = call.identity && call.identity->tenant == tenant && !call.state.find_caller && !call.visited_folder;
+  return Failure(is_member ? kAccountReadOnly : s3::kAccessDenied);
+}
+
 task<Outcome<>> make_room(const Backend& backend, const Call& call, std::string_view key, std::uint64_t bytes,
                           std::uint64_t objects, bool absorbs) {
+  CO_CHECK(check_may_store(backend, call, call.bucket.record.owner()));
   if (call.state.permit == nullptr || !call.state.permit->has_quota()) co_return Outcome<>();
   limits::Growth growth;
   growth.amount = {bytes, objects};

@@ -12,6 +12,9 @@ namespace gabion::gateway::objects {
 // that a strict audit log could not record.
 task<Outcome<>> begin_within_limits(const Backend& backend, Call& call);
 
+// Fails while the tenant is read-only. make_room() includes it.
+Outcome<> check_may_store(const Backend& backend, const Call& call, std::string_view tenant);
+
 // Before bytes or objects are stored in Call::bucket, as often as more comes: the size that clients see, also where a copy
 // shares what is stored. An object takes the place of the one with this key, if that goes: in a bucket without
 // versions, or if it `absorbs` it. On a disk, old versions may be erased for it.

@@ -19,8 +19,9 @@ task<Outcome<>> renew_caller(const Backend& backend, const Call& call) {
     if (found != call.identity) supersede(call, std::exchange(call.identity, std::move(found)));
     co_return Outcome<>();
   }
-  auto credential = backend.credentials.find(call.access_key, call.state.session_token);
+  auto credential = backend.credentials.find_even_if_suspended(call.access_key, call.state.session_token);
   if (!credential) co_return Failure(s3::kAccessDenied, "The credentials were revoked while the request was running.");
+  if (credential->identity->suspended) co_return Failure(s3::kAccountSuspended);
   // A dialect may act with an identity that it has derived from that of the credentials.
   if (call.identity.get() != call.state.authenticated || call.identity == credential->identity) co_return Outcome<>();
   supersede(call, std::exchange(call.identity, std::move(credential->identity)));
@@ -40,7 +41,7 @@ task<Outcome<>> renew_bucket_access(const Backend& backend, const Call& call) {
   // A deleted bucket has nothing to read, and the metadata refuses writes to it.
   if (!found || found->id() != call.bucket.record.id()) co_return Outcome<>();
   const iam::TenantTraits owner = backend.credentials.traits(found->owner());
-  if (owner.suspended && !call.service) co_return Failure(s3::kAccessDenied);
+  if (owner.suspended && !call.service && !call.inspects) co_return Failure(s3::kAccessDenied);
   KnownBucket current;
   current.record = *std::move(found);
   CO_CHECK(co_await read_settings(backend, call, current, owner));

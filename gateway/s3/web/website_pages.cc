@@ -142,6 +142,7 @@ task<S3Result<>> answer_failure(const Service& service, Request& request, Websit
     page.target.key = website->error;
     page.authentication = request.authentication;
     const auto sent = co_await send_page(service, page);
+    request.sent_error_document = request.exchange.responded();
     if (!sent && !request.exchange.responded()) {
       co_await request.hold_refusal(service.clock);
       co_await respond_html(request, error, sent.error());

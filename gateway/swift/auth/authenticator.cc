@@ -45,7 +45,8 @@ task<Result<iam::IdentityPtr>> Authenticator::with_service_token(iam::IdentityPt
                                                                  std::string token) const {
   CO_TRY(const bool vouches, co_await is_service(std::move(token)));
   const iam::TenantPtr view = tokens_.directory().tenant(tenant);
-  if (!vouches || tenant != std::string(kServiceTenantPrefix) + caller->tenant || !view || view->data().tenant.suspended()) {
+  if (!vouches || tenant != std::string(kServiceTenantPrefix) + caller->tenant || !view ||
+      iam::is_suspended(view->data().tenant)) {
     co_return caller;
   }
   auto member = std::make_shared<iam::Identity>(*caller);  // the audit log keeps the caller's ARN

@@ -57,6 +57,7 @@ task<Result<iam::IdentityPtr>> ExternalKeystone::identify(std::string token) {
   std::string_view tenant = tenant_of(validated.project_id);
   if (tenant.empty() && is_generated_id(validated.project_id)) tenant = validated.project_id;
   iam::IdentityPtr identity = iam::make_stand_in(directory_, tenant, validated.user_id, validated.rights);
+  if (!identity && directory_.traits(tenant).suspended) co_return iam::account_suspended();
   if (!identity) co_return Error(Errc::denied, "The token's project is not mapped to an active tenant.");
   co_return identity;
 }

@@ -67,7 +67,7 @@ task<void> SignIn::handle(http::Exchange& exchange) {
   exchange.set_header("Cache-Control", "no-store");
   const Result<void> served = co_await (is_v3 ? serve_v3(responder) : serve_v1(responder));
   if (served) co_return;
-  const int status = sign_in_status(served.error().code);
+  const int status = served.error().is(iam::kSuspended) ? 403 : sign_in_status(served.error().code);
   if (status == 429)
     exchange.set_header("Retry-After", std::to_string(std::chrono::seconds(iam::SignInThrottle::kPause).count()));
   if (is_v3) {
@@ -100,6 +100,7 @@ task<Result<Token>> SignIn::check_secret(front::Responder& responder, std::strin
   }
   throttle_.note_success(peer, guessed);
   responder.set_caller(token->identity, token->access_key);
+  if (token->identity->suspended) co_return iam::account_suspended();
   co_return *std::move(token);
 }
 

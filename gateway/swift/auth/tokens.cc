@@ -32,7 +32,7 @@ std::string_view user_name(const iam::Identity& identity) {
 
 std::vector<std::string> Tokens::keys_of(std::string_view user) const {
   std::vector<std::string> keys;
-  if (directory_.find(user, {})) keys.emplace_back(user);
+  if (directory_.find_even_if_suspended(user, {})) keys.emplace_back(user);
   const auto colon = user.find(':');
   const iam::TenantPtr tenant = colon == std::string_view::npos ? nullptr : directory_.tenant(user.substr(0, colon));
   if (!tenant) return keys;
@@ -47,7 +47,7 @@ std::vector<std::string> Tokens::keys_of(std::string_view user) const {
 
 std::optional<iam::Credential> Tokens::find_credential(std::string_view user, std::string_view secret) const {
   for (const std::string& key : keys_of(user)) {
-    auto credential = directory_.find(key, {});
+    auto credential = directory_.find_even_if_suspended(key, {});
     if (credential && equal_in_constant_time(credential->secret_key, secret)) return credential;
   }
   return std::nullopt;
@@ -78,12 +78,13 @@ Result<Token> Tokens::verify(std::string_view text) const {
   if (!bytes || bytes->size() <= kTokenMacBytes + kTokenTimesBytes) return invalid();
   const std::string_view mac = std::string_view(*bytes).substr(0, kTokenMacBytes);
   const std::string_view claims = std::string_view(*bytes).substr(kTokenMacBytes);
-  auto credential = directory_.find(claims.substr(kTokenTimesBytes), {});
+  auto credential = directory_.find_even_if_suspended(claims.substr(kTokenTimesBytes), {});
   if (!credential) return invalid();
   const auto signed_by = [&](const SecretKey& key) { return equal_in_constant_time(token_mac(key, claims, *credential), mac); };
   if (std::ranges::none_of(options_.master.all(), signed_by)) return invalid();
   const WallMicros now = clock_.wall(), expires = load_be64(claims.data() + 8);
   if (now >= expires) return Error(Errc::denied, "The token has expired. Sign in again.");
+  if (credential->identity->suspended) return iam::account_suspended();
   if (credential->last_use) credential->last_use->note(now, iam::Service::s3);
   return Token{std::move(credential->access_key), std::move(credential->identity), load_be64(claims.data()), expires};
 }

@@ -35,11 +35,11 @@ class Tokens {
 
   // The ids of the active keys of `user`, which is TENANT:USER or an access key id.
   std::vector<std::string> keys_of(std::string_view user) const;
-  // nullopt unless `secret` is the secret of one of its active keys.
+  // nullopt unless `secret` is the secret of one of its active keys. The caller must check Identity::suspended.
   std::optional<Token> sign_in(std::string_view user, std::string_view secret) const;
   // nullopt if the token's key is gone.
   std::optional<std::string> encode(const Token& token) const;
-  // denied: malformed, forged, expired, or its key is gone.
+  // denied: malformed, forged, expired, its key is gone, or iam::account_suspended().
   Result<Token> verify(std::string_view text) const;
 
   iam::Directory& directory() const { return directory_; }

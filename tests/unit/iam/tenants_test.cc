@@ -40,12 +40,13 @@ TEST_CASE("nobody of a suspended tenant is let in") {
   CHECK(w.run(accounts.create_user(Context(), w.root("acme"), iam::NewEntity("bob"))).has_value());
   const auto bob = w.run(accounts.create_key(Context(), w.root("acme"), "bob", "", "")).value();
   CHECK(w.who(bob.id) != nullptr);
-  CHECK(w.run(accounts.suspend_tenant(Context(), w.root().by, "acme", true)).has_value());
+  CHECK(w.run(accounts.set_tenant_state(Context(), w.root().by, "acme", iam::TenantState::suspended)).has_value());
   CHECK(w.who(bob.id) == nullptr);
   CHECK(w.who(key.id) == nullptr);
-  CHECK(w.run(accounts.suspend_tenant(Context(), w.root().by, "acme", false)).has_value());
+  CHECK(w.run(accounts.set_tenant_state(Context(), w.root().by, "acme", iam::TenantState::active)).has_value());
   CHECK(w.who(bob.id) != nullptr);
-  CHECK(w.run(accounts.suspend_tenant(Context(), w.root().by, "default", true)).error().code == Errc::invalid);
+  CHECK(w.run(accounts.set_tenant_state(Context(), w.root().by, "default", iam::TenantState::suspended))
+            .error().code == Errc::invalid);
 }
 
 TEST_CASE("a tenant with buckets is not deleted, and nobody gets the name of one that was") {

@@ -140,7 +140,8 @@ TEST_CASE("nobody who is shut out keeps a session") {
   REQUIRE(world.who_is(of_bob));
   REQUIRE(world.run(world.here.accounts.enable_user(Context(), world.IamWorld::root(), "Bob", false)).has_value());
   CHECK_FALSE(world.who_is(of_bob));
-  REQUIRE(world.run(world.here.accounts.suspend_tenant(Context(), iam::root_of("default"), "other", true)).has_value());
+  REQUIRE(world.run(world.here.accounts.set_tenant_state(Context(), iam::root_of("default"), "other",
+                                                         iam::TenantState::suspended)).has_value());
   CHECK_FALSE(world.who_is(of_root));
   REQUIRE(world.run(world.here.accounts.delete_tenant(Context(), iam::root_of("default"), "other")).has_value());
   CHECK_FALSE(world.who_is(of_root));
@@ -159,7 +160,8 @@ TEST_CASE("nobody who is shut out keeps a role, also not by a chain or in anothe
   REQUIRE(world.run(world.here.accounts.enable_user(Context(), world.IamWorld::root(), "Bob", false)).has_value());
   for (const Keys& session : of_bob) CHECK_FALSE(world.who_is(session));
   REQUIRE(world.who_is(of_other));
-  REQUIRE(world.run(world.here.accounts.suspend_tenant(Context(), iam::root_of("default"), "other", true)).has_value());
+  REQUIRE(world.run(world.here.accounts.set_tenant_state(Context(), iam::root_of("default"), "other",
+                                                         iam::TenantState::suspended)).has_value());
   CHECK_FALSE(world.who_is(of_other));
   CHECK(world.who_is(of_root));
 }
