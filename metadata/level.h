@@ -86,6 +86,8 @@ inline constexpr Level kLevelDuplicates = 4;
 inline constexpr Level kLevelRotation = 4;
 // Level 5: the rule that says what the cluster must survive, and codes that follow it by themselves.
 inline constexpr Level kLevelSurvival = 5;
+// Also level 5: admin keys, read-only tenants, the job that deletes a tenant, default limits, and usage history in backups.
+inline constexpr Level kLevelHosting = 5;
 
 inline constexpr Level kNewestLevel = 5;
 

@@ -72,7 +72,9 @@ struct ListedObject {
   WallMicros posted = 0;
   WallMicros delete_at = 0;
   std::shared_ptr<const ObjectLink> link = nullptr;
+  WallMicros locked_until = 0;  // kHeldForEver with a legal hold. From kLevelHosting on
 };
+inline constexpr WallMicros kHeldForEver = UINT64_MAX;
 
 struct ListRequest {
   BucketId bucket = 0;

@@ -45,7 +45,7 @@ Front::Front(Storage& storage, Services& services, IoThreads& threads, gateway::
           &mailbox_},
       edges_(storage.metadata(), storage.blocks().core().deps.keys, storage.clock()),
       objects_(storage, threads, sessions_, people_),
-      admin_(storage.registry(), config_.admin_metrics == "local", health_, storage.administration()),
+      admin_(storage.registry(), config_.admin_metrics == "local", health_, storage.administration(), &tenant_metrics_),
       console_admin_(storage.admin_api(), sessions_, config_.region, storage.clock(), storage.audit()) {
   storage.add_admin_part(services.make<PeopleApi>(people_, storage.metadata(), config_));
   storage.add_admin_part(

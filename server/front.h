@@ -7,6 +7,7 @@
 #include "gateway/ldap/service.h"
 #include "server/admin/front/admin_front.h"
 #include "server/admin/front/admin_handler.h"
+#include "server/admin/front/tenant_metrics.h"
 #include "server/edges/edge_store.h"
 #include "server/front/body_memory.h"
 #include "server/front/client_apis.h"
@@ -65,6 +66,8 @@ class Front {
   std::optional<gateway::s3::Replays> replays_;
   std::optional<gateway::iam::api::QueryApi> iam_, admin_iam_;
   ClientApis client_apis_;  // empty on a node that is no gateway
+  TenantMetrics tenant_metrics_{{storage_.metadata(), storage_.tenancy().directory(), storage_.tenancy().meter(),
+                                 storage_.clock(), storage_.reports_executor()}};
   AdminHandler admin_;
   AdminFront console_admin_;  // unlike that of the admin port it knows sessions, and only the console reaches it
   std::unique_ptr<NodeConsole> console_;

@@ -123,6 +123,11 @@ task<Result<KeyId>> Destroyer::order(Context ctx, Destruction what) {
   CO_CHECK(co_await check(ctx, what));
   const KeyId id = KeyId::random(rng_);
   what.set_id(std::string(id.raw()));
+  CO_CHECK(co_await place(ctx, std::move(what)));
+  co_return id;
+}
+
+task<Result<void>> Destroyer::place(Context ctx, Destruction what) {
   what.set_ordered_us(clock_.wall());
   if (what.keys_size() != 0) {
     what.set_removed_us(what.ordered_us());
@@ -134,12 +139,12 @@ task<Result<KeyId>> Destroyer::order(Context ctx, Destruction what) {
     if (what.object().empty()) add_keys_of_bucket(what, *keys_.known());
   }
   CO_CHECK(co_await save(ctx, what));
-  if (what.keys_size() == 0 && what.own_size() == 0) co_return id;
+  if (what.keys_size() == 0 && what.own_size() == 0) co_return Result<void>();
   CO_CHECK(co_await destroy_keys(ctx, what.keys()));
   CO_CHECK(co_await destroy_keys(ctx, what.own()));
   // Gateways that have not heard of it by then do not serve.
   co_await clock_.sleep(KeyStore::kLease + KeyStore::kLease / 4);
-  co_return id;
+  co_return Result<void>();
 }
 
 task<Result<void>> Destroyer::destroy_keys(Context ctx, google::protobuf::RepeatedPtrField<KeyUpTo> keys) {
@@ -159,7 +164,7 @@ task<Result<void>> Destroyer::save(Context ctx, const Destruction& what, KeyStor
 
 task<Result<void>> Destroyer::step(Context ctx) {
   CO_CHECK(co_await run_once(ctx));
-  co_return Result<void>();
+  co_return co_await continue_deletions(ctx);
 }
 
 task<Result<bool>> Destroyer::run_once(Context ctx) {

@@ -16,6 +16,12 @@
 #include "common/periodic.h"
 #include "gateway/data/keys/keys.h"
 
+namespace gabion::gateway::iam {
+class Accounts;
+class Directory;
+class Tenant;
+}  // namespace gabion::gateway::iam
+
 namespace gabion::gateway::data {
 
 // denied while a bucket of the tenant has object lock: without its key, versions would be lost that must be kept.
@@ -28,6 +34,9 @@ class Destroyer final : public Periodic {
     std::function<bool()> works_here = {};  // in a cluster, whether this node is the one that removes data. Empty: it does
     // When the oldest garbage was removed that any drive of the cluster has; 0: there is none; nullopt: a drive does not tell.
     std::function<std::optional<WallMicros>(const metadata::ClusterState&)> oldest_garbage = {};
+    // Both or neither; without them, no tenant is deleted.
+    iam::Accounts* accounts = nullptr;
+    const iam::Directory* directory = nullptr;
   };
 
   Destroyer(metadata::Metadata& metadata, KeyStore& keys, Clock& clock, Rng& rng, DestroyerOptions options);
@@ -37,6 +46,11 @@ class Destroyer final : public Periodic {
 
   // Why the order would be refused.
   task<Result<void>> check(Context ctx, Destruction what);
+
+  // denied while a version of the tenant is locked; the message says until when. Needs metadata::kLevelHosting.
+  task<Result<void>> check_unlocked(Context ctx, std::string tenant);
+  // Starts the job of tenant_deletion.cc, unless it runs. Gives the id that its destruction has or will have.
+  task<Result<KeyId>> order_deletion(Context ctx, std::string tenant, std::string by);
 
   // Removes what is due now. Gives whether all was.
   task<Result<bool>> run_once(Context ctx);
@@ -57,6 +71,9 @@ class Destroyer final : public Periodic {
   using DataKeys = std::vector<std::pair<metadata::ManifestId, std::string>>;
 
   task<Result<void>> step(Context ctx) override;
+  task<Result<void>> place(Context ctx, Destruction what);
+  task<Result<void>> continue_deletions(Context ctx);
+  task<Result<void>> begin_deletion(Context ctx, const iam::Tenant& tenant);
   task<Result<void>> destroy_keys(Context ctx, google::protobuf::RepeatedPtrField<KeyUpTo> keys);
   task<Result<void>> carry_out(Context ctx, Destruction& what);
   task<Result<void>> empty(Context ctx, Destruction& what);

@@ -31,6 +31,7 @@ void encode(const ListedObject& object, ObjectList::Listed& listed) {
   if (!object.content_type.empty()) listed.set_content_type(object.content_type);
   listed.set_posted(object.posted);
   listed.set_delete_at(object.delete_at);
+  listed.set_locked_until(object.locked_until);
   if (object.link) *listed.mutable_link() = *object.link;
 }
 
@@ -47,6 +48,7 @@ void decode(ObjectList::Listed& listed, ListedObject& object) {
   if (!listed.content_type().empty()) object.content_type = std::move(*listed.mutable_content_type());
   object.posted = listed.posted();
   object.delete_at = listed.delete_at();
+  object.locked_until = listed.locked_until();
   if (listed.has_link()) object.link = std::make_shared<const ObjectLink>(std::move(*listed.mutable_link()));
 }
 

@@ -29,6 +29,11 @@ void decode_attribute(const Field& field, ListedObject& out) {
   if (field.number == Version::kContentTypeFieldNumber) out.content_type = field.bytes;
   if (field.number == Version::kPostedUsFieldNumber) out.posted = field.value;
   if (field.number == Version::kDeleteAtUsFieldNumber) out.delete_at = field.value;
+  if (field.number != Version::kLockFieldNumber) return;
+  // A lock that cannot be read holds.
+  Lock lock;
+  const bool is_held = !lock.ParseFromArray(field.bytes.data(), static_cast<int>(field.bytes.size())) || lock.legal_hold();
+  out.locked_until = is_held ? kHeldForEver : lock.mode() == LOCK_NONE ? 0 : lock.until_us();
 }
 
 bool decode_link(const Field& field, ListedObject& out) {

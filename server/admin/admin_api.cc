@@ -37,13 +37,39 @@ Result<void> check_dry_run(const AdminOperation& operation, const object& body) 
   return {};
 }
 
-task<AdminAnswer> run_route(AdminParts::Found found) {
+boost::json::array ignored_members(const AdminOperation& operation, const object& body) {
+  boost::json::array ignored;
+  if (operation.response == nullptr || body.empty()) return ignored;
+  const auto known = operation.body_members == nullptr ? std::vector<std::string>() : operation.body_members();
+  for (const auto& member : body) {
+    if (std::ranges::count(known, std::string_view(member.key())) == 0) ignored.emplace_back(member.key());
+  }
+  return ignored;
+}
+
+// An error in the first piece still gets its status.
+task<AdminAnswer> begin_stream(std::shared_ptr<StreamedBody> body) {
+  auto first = co_await body->next();
+  if (!first) co_return admin_error(first.error());
+  AdminAnswer answer;
+  answer.body = *std::move(first);
+  if (!body->ended()) answer.rest = std::move(body);
+  co_return answer;
+}
+
+task<AdminAnswer> run_route(AdminParts::Found found, Executor reports) {
   if (found.route->rules.is_strict) {
     const auto checked = check_body(found.route->operation, found.call.body);
     if (!checked) co_return admin_error(checked.error());
   }
+  boost::json::array ignored = ignored_members(found.route->operation, found.call.body);
+  std::unique_ptr<ItemStream> items;
+  found.call.items = &items;
   auto done = co_await found.route->run(std::move(found.call));
-  co_return done ? answer_with(*std::move(done)) : admin_error(done.error());
+  if (!done) co_return admin_error(done.error());
+  if (!ignored.empty()) (*done)["ignoredFields"] = std::move(ignored);
+  if (!items) co_return answer_with(*std::move(done));
+  co_return co_await begin_stream(std::make_shared<StreamedBody>(*std::move(done), std::move(items), std::move(reports)));
 }
 
 struct Named {
@@ -98,7 +124,7 @@ task<AdminAnswer> AdminApi::answer(Context ctx, AdminRequest request) {
   const auto checked = check_dry_run(found->route->operation, found->call.body);
   if (!checked) co_return admin_error(checked.error());
   const NodeId node = control_.leader();
-  if (!found->route->rules.at_leader || node == control_.self()) co_return co_await run_route(*std::move(found));
+  if (!found->route->rules.at_leader || node == control_.self()) co_return co_await run_route(*std::move(found), reports_);
   if (node == NodeId{}) {
     std::string why = co_await control_.why_no_leader(ctx);
     co_return admin_error(Error(Errc::unavailable, std::move(why)));
@@ -118,7 +144,7 @@ task<AdminAnswer> AdminApi::answer(Context ctx, AdminRequest request) {
 task<AdminAnswer> AdminApi::answer_here(Context ctx, AdminRequest request) {
   auto found = parts_.find(ctx, request, Callers::nodes);
   if (!found) co_return admin_error(found.error());
-  co_return co_await run_route(*std::move(found));
+  co_return co_await run_route(*std::move(found), reports_);
 }
 
 }  // namespace gabion::serve

@@ -13,6 +13,7 @@
 #include "common/task.h"
 #include "gateway/iam/identity.h"
 #include "server/admin/cluster_view.h"
+#include "server/admin/item_stream.h"
 #include "server/admin/range_view.h"
 
 namespace gabion::gateway::http {
@@ -98,12 +99,14 @@ struct AdminRequest {
   // With `by`, for the conditions of policies. The head outlives the answer.
   const gateway::http::RequestHead* head = nullptr;
   std::string access_key;
+  gateway::iam::IdentityPtr admin_key;  // nullptr: no admin key has signed. It is not passed on to the leader
 };
 
 struct AdminAnswer {
   AdminAnswer() = default;
   int status = 200;
   std::string body;  // JSON
+  std::shared_ptr<StreamedBody> rest;  // nullptr: the body is whole
 };
 
 // How another node is asked the same; an error when it cannot be.
@@ -129,8 +132,9 @@ class AdminAnswers {
 // Thread-safe. What it is made from must outlive it.
 class AdminApi final : public AdminAnswers {
  public:
-  AdminApi(ClusterControl& control, AskNode ask, const AdminParts& parts)
-      : control_(control), ask_(std::move(ask)), parts_(parts) {}
+  // Long lists are written on `reports`, if there is such an executor.
+  AdminApi(ClusterControl& control, AskNode ask, const AdminParts& parts, Executor reports = {})
+      : control_(control), ask_(std::move(ask)), parts_(parts), reports_(std::move(reports)) {}
 
   task<AdminAnswer> answer(Context ctx, AdminRequest request) override;
   // For a request that another node has sent here: it is not sent on, and may be one that only nodes ask each other.
@@ -140,6 +144,7 @@ class AdminApi final : public AdminAnswers {
   ClusterControl& control_;
   const AskNode ask_;
   const AdminParts& parts_;
+  const Executor reports_;
 };
 
 }  // namespace gabion::serve

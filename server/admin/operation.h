@@ -11,6 +11,7 @@
 #include "common/context.h"
 #include "common/result.h"
 #include "common/task.h"
+#include "server/admin/item_stream.h"
 #include "server/admin/json_texts.h"
 #include "server/admin/paths.h"
 #include "server/admin/schema.h"
@@ -43,10 +44,11 @@ struct AdminRequest;
 // What a handler gets. A subject derives from it to add what its handlers need.
 struct AdminCall {
   Context ctx;
-  const AdminRequest& sent;        // outlives the handler
-  std::string name;                // the first of `names`, or empty
-  std::vector<std::string> names;  // the segments that the path leaves open, decoded
-  boost::json::object body;        // empty where there was none
+  const AdminRequest& sent;                      // outlives the handler
+  std::string name;                              // the first of `names`, or empty
+  std::vector<std::string> names;                // the segments that the path leaves open, decoded
+  boost::json::object body;                      // empty where there was none
+  std::unique_ptr<ItemStream>* items = nullptr;  // a handler may set it, in place of the "items" of its response
 };
 
 using AdminResult = task<Result<boost::json::object>>;

@@ -20,6 +20,9 @@ boost::json::object envelope_schema(std::string_view name) {
   auto& properties = envelope["properties"].emplace_object();
   properties["apiVersion"].emplace_object()["const"] = kApiVersion;
   properties["kind"].emplace_object()["const"] = name;
+  boost::json::object ignored = type_schema("array");
+  ignored["items"] = type_schema("string");
+  properties["ignoredFields"] = std::move(ignored);
   boost::json::object schema;
   auto& parts = schema["allOf"].emplace_array();
   parts.push_back(std::move(envelope));

@@ -3,6 +3,7 @@
 #include "gateway/console/files.h"
 #include "gateway/favorites/store.h"
 #include "gateway/favorites/sweeper.h"
+#include "server/admin/front/account_route.h"
 #include "server/front/disk_quotas.h"
 #include "server/front/node_swift.h"
 #include "server/minio/admin_dialect.h"
@@ -46,6 +47,9 @@ Result<ClientApis> add_client_apis(const ClientApis::Needs& needs, Services& ser
                                                           names_bucket, objects.options().event_targets}));
   router.add(services.make<mc::MetricsRoute>(storage.registry(), needs.sessions, storage.clock(), config.s3_metrics == "public",
                                              names_bucket));
+  auto& account_front = services.make<AdminFront>(storage.admin_api(), needs.sessions, config.region, storage.clock(),
+                                                  storage.audit(), AdminFront::Audience::tenants);
+  router.add(services.make<AccountRoute>(account_front, names_bucket));
   router.add(services.make<gateway::console::LinkAssets>(needs.bundle, names_bucket));
   needs.links.add_routes(router);
   gateway::disk::DiskHandler* const disk = add_disk_api(needs, services, router);

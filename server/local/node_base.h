@@ -48,6 +48,7 @@ struct NodeBase {
   const Executor key_writes = asio::make_strand(readers.get_executor());
   IoThread background{"background"};
   IoThreads moving{"moving", pool_sizes(config).moving, kMovingNiceness};  // for repair, rebalance and scrub
+  IoThread reports{"reports", kMovingNiceness};                            // for usage reports and bills
   LocalDrives drives{config, clock, registry};
   KeptMembership membership{clock, asio::make_strand(readers.get_executor()), [this] { return drives.disks_up(); }};
   std::unique_ptr<NodeAudit> audit = {};  // nullptr: there is no audit log

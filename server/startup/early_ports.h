@@ -49,7 +49,7 @@ class EarlyPorts {
   Result<std::uint16_t> listen(HttpPort port, const std::string& at, gateway::http::Handler& handler);
 
   const Options& options_;
-  const RootAlone credentials_;
+  RootAlone credentials_;
   AdminFront front_;
   AdminHandler admin_;
   gateway::http::HttpMetrics metrics_;

@@ -18,6 +18,8 @@ NodeMaintenance::NodeMaintenance(Needs needs) : needs_(std::move(needs)) {
   rewrapper_ = std::make_unique<gateway::data::Rewrapper>(needs_.metadata, needs_.keys, needs_.clock, std::move(rewrap));
   gateway::data::Destroyer::DestroyerOptions destroy;
   destroy.works_here = works_here;
+  destroy.accounts = &needs_.tenants;
+  destroy.directory = &needs_.directory;
   destroy.oldest_garbage = [this](const metadata::ClusterState& state) {
     const auto* const controller = needs_.duties().controller();
     return controller == nullptr ? std::nullopt : oldest_garbage(state, reports_of(controller->nodes()));

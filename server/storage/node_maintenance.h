@@ -41,6 +41,8 @@ class NodeMaintenance {
     Executor accounts;                       // for work that must never wait for a drive
     std::function<ClusterDuties&()> duties;  // not called before the start
     std::function<bool()> is_idle;           // as TimeKeeper has it
+    gateway::iam::Accounts& tenants;
+    const gateway::iam::Directory& directory;
   };
   explicit NodeMaintenance(Needs needs);
 

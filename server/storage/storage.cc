@@ -36,7 +36,7 @@ Result<void> Storage::open(Services& services, const GetEnv& getenv, const std::
   TRY(const metadata::ClusterState state, opening.meet_cluster());
   succeeds_node_ = metadata::cluster::namesake_of(state, self()) != nullptr;
   TRY_OK(open_data_path(state));
-  TRY(events_, NodeEvents::open(config(), self(), version_ids_, metadata(), clock(), registry()));
+  TRY(events_, NodeEvents::open(config(), self(), version_ids_, metadata(), clock(), registry(), tenancy_->meter()));
   admin_parts_.add(events_->health());
   if (opening.is_founding() && !config().cluster_listen.empty()) {
     TRY_OK(block_on(node_.executor(), open_to_others(node_, config().cluster_listen)));
@@ -82,7 +82,8 @@ Result<void> Storage::open_cluster_services(bool is_fresh, const SecretKey& audi
   maintenance_ = std::make_unique<NodeMaintenance>(
       NodeMaintenance::Needs{config(), self(), *node_.metadata, metadata(), *keys_, version_ids_, clock(), rng(),
                              node_.moving.executors(), node_.executor(), accounts_thread_.executor(),
-                             [this]() -> ClusterDuties& { return *duties_; }, [this] { return time_keeper_->is_idle(); }});
+                             [this]() -> ClusterDuties& { return *duties_; }, [this] { return time_keeper_->is_idle(); },
+                             tenancy_->accounts(), tenancy_->directory()});
   TRY_OK(open_administration(audit_key));
   duties_ = std::make_unique<ClusterDuties>(
       ClusterDuties::Options{self(), config(), *node_.metadata, node_.port, *node_.layout, node_.drives, node_.clock, rng(),
@@ -104,7 +105,8 @@ Result<void> Storage::open_data_path(const metadata::ClusterState& state) {
   });
   node_.drives.set_pace(blocks_->core().pace);
   maintenance_->attach(*blocks_);
-  tenancy_->open_ledger(*blocks_, node_.cluster, self(), [this] { return duties_->collects_here(); });
+  tenancy_->open_ledger(*blocks_, node_.cluster, self(), [this] { return duties_->collects_here(); },
+                        [this] { return level() >= metadata::kLevelHosting; });
   // A wrong master key must be found out now, not at the first read.
   auto key = block_on(node_.executor(), keys_->tenant_key(Context{}, kTenant));
   if (!key) return key.error().within("the master key is not the one this cluster was created with").as(Errc::invalid);

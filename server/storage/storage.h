@@ -63,6 +63,7 @@ class Storage {
   Tenancy& tenancy() { return *tenancy_; }
   gateway::audit::Trail* audit() const { return node_.audit ? &node_.audit->log() : nullptr; }  // nullptr: there is none
   gateway::http::Handler& administration() { return administration_->http(); }
+  Executor reports_executor() { return node_.reports.executor(); }
   AdminAnswers& admin_api() { return administration_->api(); }
   ClusterControl& cluster_control() { return administration_->control(); }
   void add_admin_part(AdminPart& part) { admin_parts_.add(part); }

@@ -144,6 +144,7 @@ Result<void> Storage::open_administration(const SecretKey& audit_key) {
   administration.keys.parts = &admin_parts_;
   administration.region = node_.config.region;
   administration.audit = audit();
+  administration.reports = reports_executor();
   administration.books = [this] { return node_.started ? &tenancy_->bookkeeper().books() : nullptr; };
   administration_ = std::make_unique<Administration>(std::move(administration));
   admin_parts_.add(*settings_);

@@ -396,7 +396,7 @@ async function usageAndTheBillShowWhatWasStored() {
   await go(page, "/tenant/bill?tenant=acme");
   await shows(page, "Issued by Example <b>Hosting</b>");
   const row = page.getByRole("row", { name: /metered Writes/ }).getByRole("cell");
-  assert.deepEqual(await row.allTextContents(), ["metered", "Writes and listings", "2", "5.00 per 1,000", "0.010000"]);
+  assert.deepEqual(await row.allTextContents(), ["metered", "Writes and listings", "2", "5.00 per 1,000", "0.01"]);
   const [download] = await Promise.all([page.waitForEvent("download"), press(page, "Download CSV")]);
   assert.match(readFileSync(await download.path(), "utf8"), /^0\.010000,acme,acme,EUR,.*,metered,.*requests-write\r$/m);
 }

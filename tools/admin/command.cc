@@ -408,8 +408,9 @@ void Builder::tenant() {
     });
   };
   act("show", "Show a tenant", doc::kGetTenant);
+  act("restrict", "Make a tenant read-only: it can download and delete, but not store", doc::kRestrictTenant);
   act("suspend", "Suspend a tenant: deny its users and all access to its buckets", doc::kSuspendTenant);
-  act("resume", "Resume a suspended tenant", doc::kResumeTenant);
+  act("resume", "End a suspension or the read-only state", doc::kResumeTenant);
   CLI::App* remove = named(parent, "delete", "Delete a tenant that has no buckets, with its users, keys and policies", "TENANT",
                            [](Session& session, const Given& given) {
                              return given.with_data ? tenant_delete_with_data(session, given.name, given.confirm, given.backups)
@@ -417,6 +418,8 @@ void Builder::tenant() {
                            });
   yes_flag(remove);
   remove->add_flag("--with-data", given_->with_data, "also delete its buckets and permanently destroy their data");
+  remove->add_flag("--dry-run", given_->options.dry_run, "with --with-data: only show what would be destroyed")
+      ->needs("--with-data");
   add_backups_flags(*remove, given_->backups)->needs("--with-data");
   remove->add_option("--confirm", given_->confirm, "with --with-data: repeat the tenant name to confirm without a terminal");
 }
@@ -434,7 +437,10 @@ void Builder::limits(const char* name, const char* help, LimitNoun noun) {
     });
     auto* user = command->add_option("--user", given_->limits.user,
                                      "apply to this user; without --user or --bucket, to the tenant");
-    command->add_option("--bucket", given_->limits.bucket, "apply to this bucket")->excludes(user);
+    auto* bucket = command->add_option("--bucket", given_->limits.bucket, "apply to this bucket")->excludes(user);
+    command->add_option("--default-for", given_->limits.default_for, "apply to those created from now on: users or tenants")
+        ->transform(typed_word({"users", "tenants"}))
+        ->excludes(user, bucket);
     return command;
   };
   of_one("get", "Show a limit", limit_show);
@@ -555,6 +561,7 @@ void Builder::build(std::vector<std::string> checks) {
     return verb(parent, name, help, std::move(command), false);
   });
   add_account_commands(app_, given_->options, add_verb);
+  add_admin_key_commands(app_, add_verb);
   add_ldap_commands(app_, given_->options, add_verb);
   add_query_commands(app_, given_->options, add_verb);
   add_disk_commands(app_, add_verb);

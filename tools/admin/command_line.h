@@ -35,6 +35,8 @@ struct TargetWish;
 void add_context_commands(CLI::App& app, const TargetWish& target, const AddVerb& verb);
 // user, group, role, key, policy.
 void add_account_commands(CLI::App& app, Options& options, const AddVerb& verb);
+// admin-key.
+void add_admin_key_commands(CLI::App& app, const AddVerb& verb);
 // ldap.
 void add_ldap_commands(CLI::App& app, Options& options, const AddVerb& verb);
 // mfa, oidc, session.

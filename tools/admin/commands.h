@@ -140,6 +140,7 @@ struct LimitField {
 std::span<const LimitField> limit_fields(LimitNoun noun);
 struct LimitWish {
   std::string user, bucket;  // both empty: the tenant's own
+  std::string default_for;   // a doc::Newcomers, or empty
   std::map<std::string, std::string> values;  // by option; "none" removes one, "" leaves it
 };
 int limit_list(Session& session, LimitNoun noun, const std::string& tenant);

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 
+#include "common/older_peers.h"
 #include "common/text_file.h"
 #include "common/typed.h"
 #include "gateway/audit/chain.h"
@@ -104,9 +105,16 @@ int destroy(Session& session, const DestructionWish& wish) {
   return follow_order(session, answer_to(session, doc::kDestroyData, {}, order), wish.backups);
 }
 
-// Nobody of the tenant is let in while its data goes, so that it comes to an end.
-int tenant_delete_with_data(Session& session, const std::string& name, const std::string& confirm, BackupsWish backups) {
-  if (const int checked = check_backups(session, backups); checked != static_cast<int>(Exit::ok)) return checked;
+namespace {
+
+std::string tenant_plan_text(const Session& session, const doc::TenantDestructionPlan& plan) {
+  std::string out = fmt::format("tenant\t{}\nusers\t{}\nobjects\t{}\nsize\t{}\n", plan.tenant, plan.users,
+                                count_text(plan.objects), size_text(session, {plan.bytes}));
+  return out + destruction_text(session, {plan.keys, plan.buckets});
+}
+
+// Before the cluster's upgrade is finished. Nobody of the tenant is let in while its data goes, so that it comes to an end.
+int delete_tenant_in_steps(Session& session, const std::string& name, const std::string& confirm, BackupsWish backups) {
   if (!is_meant(name, confirm)) return not_meant(session, name);
   // Asked first, so that a refusal does not leave the tenant suspended.
   const Answer allowed = answer_to(session, doc::kDestroyData, {}, {name, {}, {}, /*dry_run=*/true});
@@ -122,6 +130,22 @@ int tenant_delete_with_data(Session& session, const std::string& name, const std
   // Its accounts leave the repositories only now that it is gone.
   const int purged = backups.revoke ? purge_repositories(session, order.value.id) : deleted;
   return purged != static_cast<int>(Exit::ok) ? purged : destroyed;
+}
+
+}  // namespace
+
+int tenant_delete_with_data(Session& session, const std::string& name, const std::string& confirm, BackupsWish backups) {
+  if (const int checked = check_backups(session, backups); checked != static_cast<int>(Exit::ok)) return checked;
+  const Reply<doc::TenantDestructionPlan> plan = answer_to(session, doc::kDestroyTenant, {name}, {/*dry_run=*/true});
+  if (session.options.dry_run) return show(session, plan, tenant_plan_text);
+  const bool lacks_job = plan.exit == Exit::conflict || plan.reason == kUnknownRoute;
+  if (lacks_job) return delete_tenant_in_steps(session, name, confirm, backups);
+  if (plan.exit != Exit::ok) return session.fail(plan);
+  session.note(fmt::format("tenant {} will be deleted for good. Users: {}, buckets: {}, objects: {}, size: {}\n", name,
+                           plan.value.users, plan.value.buckets.size(), count_text(plan.value.objects),
+                           size_text(session, {plan.value.bytes})));
+  if (!is_meant(name, confirm)) return not_meant(session, name);
+  return follow_order(session, answer_to(session, doc::kDestroyTenant, {name}), backups);
 }
 
 int receipt_key(Session& session) {

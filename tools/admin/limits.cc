@@ -80,6 +80,7 @@ doc::LimitsRequest limits_request(const LimitWish& wish) {
   doc::LimitsRequest request;
   request.user = doc::text_if_set(wish.user);
   request.bucket = doc::text_if_set(wish.bucket);
+  request.default_for = doc::enumerator_named<doc::Newcomers>(wish.default_for);
   return request;
 }
 
@@ -97,7 +98,8 @@ int limit_list(Session& session, LimitNoun noun, const std::string& tenant) {
 int limit_show(Session& session, LimitNoun noun, const std::string& tenant, const LimitWish& wish) {
   Answer answer = answer_to(session, doc::kListLimits, {tenant});
   if (answer.exit != Exit::ok) return session.fail(answer);
-  const auto of = !wish.user.empty() ? doc::Limited::user : !wish.bucket.empty() ? doc::Limited::bucket : doc::Limited::tenant;
+  const auto named = !wish.user.empty() ? doc::Limited::user : !wish.bucket.empty() ? doc::Limited::bucket : doc::Limited::tenant;
+  const auto of = doc::enumerator_named<doc::Limited>("new-" + wish.default_for).value_or(named);
   const std::string& name = !wish.user.empty() ? wish.user : !wish.bucket.empty() ? wish.bucket : tenant;
   boost::json::array chosen;
   for (const auto& entry : list_of(answer.body, "items")) {

@@ -17,13 +17,32 @@ namespace {
 namespace billing = gateway::billing;
 using billing::csv_line;
 
+// Calls `take` with each page, and returns the last one or the failure.
+template <class Take>
+Reply<doc::UsageReport> read_usage(Session& session, const std::string& tenant, doc::UsageQuery query, Take take) {
+  constexpr std::uint64_t kUsageRowsPerPage = 20'000;
+  query.limit = kUsageRowsPerPage;
+  for (;;) {
+    auto page = tenant.empty() ? call(session, doc::kGetUsage, {}, query) : call(session, doc::kGetTenantUsage, {tenant}, query);
+    if (page.exit == Exit::ok) take(page);
+    if (page.exit != Exit::ok || !page.value.next) return page;
+    query.from = page.value.from;  // the default changes with the month
+    query.after = page.value.next;
+  }
+}
+
 Reply<doc::UsageReport> get_usage(Session& session, const std::string& tenant, const doc::UsageQuery& query) {
-  return tenant.empty() ? call(session, doc::kGetUsage, {}, query) : call(session, doc::kGetTenantUsage, {tenant}, query);
+  boost::json::array items;
+  Answer whole = read_usage(session, tenant, query, [&items](const Answer& page) {
+    for (const auto& item : list_of(page.body, "items")) items.push_back(item);
+  });
+  if (whole.exit == Exit::ok) whole.body["items"] = std::move(items);
+  return whole;
 }
 
 // A line for each number: what it counts, and of which storage class, is told in the line.
-std::string csv_of(const Session&, const doc::UsageReport& report) {
-  std::string out = csv_line({"from", "to", "tenant", "bucket", "measure", "storage_class", "quantity", "unit"});
+std::string csv_of(const doc::UsageReport& report) {
+  std::string out;
   for (const doc::BucketUse& use : report.items) {
     const auto add = [&](std::string measure, std::string storage_class, std::string quantity, std::string unit) {
       out += csv_line({iso_date(use.from.micros), iso_date(use.to.micros), use.tenant, use.bucket.value_or(""),
@@ -41,6 +60,12 @@ std::string csv_of(const Session&, const doc::UsageReport& report) {
     add("out", "", std::to_string(use.bytes_out), "bytes");
   }
   return out;
+}
+
+Reply<doc::UsageReport> print_csv(Session& session, const std::string& tenant, const doc::UsageQuery& query) {
+  std::string head = csv_line({"from", "to", "tenant", "bucket", "measure", "storage_class", "quantity", "unit"});
+  return read_usage(session, tenant, query,
+                    [&](const Reply<doc::UsageReport>& page) { session.print(std::exchange(head, "") + csv_of(page.value)); });
 }
 
 Table usage_table(const Session& session, const doc::UsageReport& report) {
@@ -65,9 +90,9 @@ Table bill_table(const Session&, const doc::Bill& bill) {
   Table table({"BUCKET", "ITEM", "QUANTITY", "UNIT", "PRICE", "COST"});
   for (const doc::Charge& charge : bill.items) {
     table.add({or_dash(charge.bucket), charge.item, fmt::format("{:.6f}", charge.quantity), charge.unit,
-               fmt::format("{:.6g}", charge.price), charge.cost});
+               fmt::format("{:.6g}", charge.price), charge.amount.empty() ? charge.cost : charge.amount});
   }
-  table.add({"TOTAL", "", "", "", bill.currency, bill.total});
+  table.add({"TOTAL", "", "", "", bill.currency, bill.amount_due.empty() ? bill.total : bill.amount_due});
   return table;
 }
 
@@ -80,8 +105,8 @@ std::vector<billing::Use> billed_uses(const doc::UsageReport& report) {
   return out;
 }
 
-int print_bill(Session& session, const Reply<doc::Bill>& bill, const BillChoice& choice, billing::Month month) {
-  if (bill.exit == Exit::ok && session.clock.wall() < month.ends) session.note("the month is not over yet\n");
+int print_bill(Session& session, const Reply<doc::Bill>& bill, const BillChoice& choice) {
+  if (bill.value.not_final_because) session.note(fmt::format("this bill is not final: {}\n", *bill.value.not_final_because));
   if (choice.csv) return show(session, bill, [](const Session&, const doc::Bill& shown) { return shown.csv.value_or(""); });
   return show(session, bill, bill_table);
 }
@@ -100,8 +125,15 @@ int show_usage(Session& session, const UsageChoice& choice) {
   }
   query.bucket = doc::text_if_set(choice.bucket);
   query.by = doc::enumerator_named<doc::UsagePeriod>(choice.by);
-  const auto report = get_usage(session, choice.tenant, query);
-  const int shown = choice.csv ? show(session, report, csv_of) : show(session, report, usage_table);
+  const bool as_csv = choice.csv && !session.options.json;
+  const auto report = as_csv ? print_csv(session, choice.tenant, query) : get_usage(session, choice.tenant, query);
+  if (report.exit != Exit::ok) return session.fail(report);
+  const int shown = as_csv ? static_cast<int>(Exit::ok) : show(session, report, usage_table);
+  const auto differs = [](std::optional<doc::Time> asked, doc::Time covered) { return asked && asked->micros != covered.micros; };
+  if (differs(query.from, report.value.from) || differs(query.to, report.value.to)) {
+    session.note(
+        fmt::format("this report covers {} to {}\n", iso_date(report.value.from.micros), iso_date(report.value.to.micros)));
+  }
   std::vector<UnfinishedBytes> unfinished;
   for (const doc::BucketUse& use : report.value.items) {
     std::uint64_t bytes = 0;
@@ -116,7 +148,7 @@ int show_bill(Session& session, const BillChoice& choice) {
   const auto month = billing::parse_month(choice.month);
   if (!month) return session.fail(Exit::usage, month.error().message);
   if (choice.prices.empty()) {
-    return print_bill(session, call(session, doc::kGetBill, {choice.tenant}, {choice.month, choice.csv}), choice, *month);
+    return print_bill(session, call(session, doc::kGetBill, {choice.tenant}, {choice.month, choice.csv}), choice);
   }
   const auto prices = billing::read_prices(choice.prices);
   if (!prices) return session.fail(Exit::usage, prices.error().message);
@@ -125,9 +157,10 @@ int show_bill(Session& session, const BillChoice& choice) {
   const auto bill = billing::make_bill(choice.tenant, *month, billed_uses(answer.value), *prices);
   if (!bill) return session.fail(Exit::usage, bill.error().message);
   Answer made;
-  made.body = billing::bill_json(*bill);
+  const bool is_final = answer.value.final.value_or(false);
+  made.body = billing::bill_json(*bill, is_final ? "" : answer.value.not_final_because.value_or("the server is too old to tell"));
   if (choice.csv) made.body["csv"] = billing::focus_csv(*bill);
-  return print_bill(session, made, choice, *month);
+  return print_bill(session, made, choice);
 }
 
 }  // namespace gabion::admin

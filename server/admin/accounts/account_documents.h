@@ -21,7 +21,7 @@ struct Deleted {
 };
 BOOST_DESCRIBE_STRUCT(Deleted, (), (name))
 
-BOOST_DEFINE_ENUM_CLASS(TenantState, active, suspended)
+BOOST_DEFINE_ENUM_CLASS(TenantState, active, suspended, read_only, deleting)
 
 struct Tenant {
   std::string name, id;
@@ -217,7 +217,8 @@ struct PolicyTest {
 };
 BOOST_DESCRIBE_STRUCT(PolicyTest, (), (allowed, reason, missing_conditions))
 
-BOOST_DEFINE_ENUM_CLASS(Limited, tenant, user, bucket)
+BOOST_DEFINE_ENUM_CLASS(Limited, tenant, user, bucket, new_users, new_tenants)
+BOOST_DEFINE_ENUM_CLASS(Newcomers, users, tenants)
 
 struct Limits {
   Limited of{};
@@ -244,10 +245,11 @@ struct LimitsRequest {
   std::optional<Nullable<std::uint64_t>> bytes, soft_bytes, objects, soft_objects, buckets, soft_buckets, requests_per_second,
       bytes_in_per_second, bytes_out_per_second;
   std::optional<Nullable<bool>> deduplicate, compress;
+  std::optional<Newcomers> default_for;  // `tenants`: only in the tenant "default"
 };
 BOOST_DESCRIBE_STRUCT(LimitsRequest, (),
                       (user, bucket, bytes, soft_bytes, objects, soft_objects, buckets, soft_buckets, requests_per_second,
-                       bytes_in_per_second, bytes_out_per_second, deduplicate, compress))
+                       bytes_in_per_second, bytes_out_per_second, deduplicate, compress, default_for))
 
 inline constexpr Operation<TenantList> kListTenants{"GET", "tenants", "ListTenants", "All tenants."};
 inline constexpr Operation<NewKey, TenantRequest> kCreateTenant{"POST", "tenants", "CreateTenant",
@@ -257,7 +259,10 @@ inline constexpr Operation<Tenant, TenantChange> kChangeTenant{"POST", "tenants/
                                                                "Change a tenant's settings."};
 inline constexpr Operation<Tenant> kSuspendTenant{"POST", "tenants/{tenant}/suspend", "SuspendTenant",
                                                   "Deny a tenant's users and all access to its buckets."};
-inline constexpr Operation<Tenant> kResumeTenant{"POST", "tenants/{tenant}/resume", "ResumeTenant", "End a suspension."};
+inline constexpr Operation<Tenant> kRestrictTenant{"POST", "tenants/{tenant}/restrict", "RestrictTenant",
+                                                   "Make a tenant read-only: it can download and delete, but not store."};
+inline constexpr Operation<Tenant> kResumeTenant{"POST", "tenants/{tenant}/resume", "ResumeTenant",
+                                                 "End a suspension or the read-only state."};
 inline constexpr Operation<Tenant, DefaultClass> kSetDefaultClass{"POST", "tenants/{tenant}/class", "SetDefaultClass",
                                                                   "Set a tenant's default storage class."};
 inline constexpr Operation<Deleted> kDeleteTenant{"POST", "tenants/{tenant}/delete", "DeleteTenant",

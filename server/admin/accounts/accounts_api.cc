@@ -60,10 +60,28 @@ task<Result<doc::Tenant>> show_tenant(AccountsCall& call) {
   co_return tenant_json(*tenant);
 }
 
+class TenantRows final : public ItemStream {
+ public:
+  explicit TenantRows(std::vector<iam::TenantPtr> tenants) : tenants_(std::move(tenants)) {}
+
+  task<Result<boost::json::array>> next() override {
+    constexpr std::size_t kTenantsAtOnce = 250;
+    boost::json::array items;
+    while (next_ < tenants_.size() && items.size() < kTenantsAtOnce) {
+      items.push_back(doc::to_json(tenant_json(*tenants_[next_++])));
+    }
+    co_return items;
+  }
+
+ private:
+  const std::vector<iam::TenantPtr> tenants_;
+  std::size_t next_ = 0;
+};
+
 task<Result<doc::TenantList>> list_tenants(AccountsCall& call) {
-  CO_TRY(const auto tenants, co_await call.accounts.tenants(call.ctx));
-  const auto write = [](const iam::TenantPtr& tenant) { return tenant_json(*tenant); };
-  co_return list_of<doc::TenantList>(tenants, write);
+  CO_TRY(auto tenants, co_await call.accounts.tenants(call.ctx));
+  *call.items = std::make_unique<TenantRows>(std::move(tenants));
+  co_return doc::TenantList();
 }
 
 task<Result<doc::NewKey>> create_tenant(AccountsCall& call, doc::TenantRequest given) {
@@ -71,6 +89,10 @@ task<Result<doc::NewKey>> create_tenant(AccountsCall& call, doc::TenantRequest g
   iam::NewTenant more;
   more.names_of = given.share_names_with.value_or("");
   more.email = given.email.value_or("");
+  // The new tenant could take the name of a bucket that the other one's programs write to.
+  if (call.sent.admin_key && !more.names_of.empty() && !call.directory.traits(more.names_of).shares_names) {
+    co_return Error(Errc::denied, "only root can make a tenant share its bucket names for the first time");
+  }
   CO_TRY(const iam::NewKey key, co_await call.accounts.create_tenant(call.ctx, call.by(), given.name, more));
   co_return new_key_json(key, given.name);
 }
@@ -78,6 +100,16 @@ task<Result<doc::NewKey>> create_tenant(AccountsCall& call, doc::TenantRequest g
 task<Result<doc::Tenant>> change_tenant(AccountsCall& call, doc::TenantChange given) {
   iam::TenantChange change;
   change.email = given.email;
+  // The block may be all that keeps a policy from publishing the tenant's data.
+  if (call.sent.admin_key && given.block_public_access == false) {
+    co_return Error(Errc::denied, "an admin key can block public access, but allowing it needs root");
+  }
+  // With a freed address, a tenant of the key's own would get what others grant to it.
+  if (call.sent.admin_key && given.email) {
+    CO_TRY(const auto tenant, co_await call.tenant());
+    const std::string& email = tenant->data().tenant.email();
+    if (!email.empty() && email != *given.email) co_return Error(Errc::denied, "replacing a tenant's email address needs root");
+  }
   if (given.block_public_access) {
     change.public_access = *given.block_public_access ? gateway::objects::PublicAccessBlock::everything().encode() : "";
   }
@@ -85,12 +117,9 @@ task<Result<doc::Tenant>> change_tenant(AccountsCall& call, doc::TenantChange gi
   co_return co_await show_tenant(call);
 }
 
-task<Result<doc::Tenant>> suspend_tenant(AccountsCall& call) {
-  CO_CHECK(co_await call.accounts.suspend_tenant(call.ctx, call.by(), call.names[0], true));
-  co_return co_await show_tenant(call);
-}
-task<Result<doc::Tenant>> resume_tenant(AccountsCall& call) {
-  CO_CHECK(co_await call.accounts.suspend_tenant(call.ctx, call.by(), call.names[0], false));
+template <iam::TenantState kState>
+task<Result<doc::Tenant>> set_tenant_state(AccountsCall& call) {
+  CO_CHECK(co_await call.accounts.set_tenant_state(call.ctx, call.by(), call.names[0], kState));
   co_return co_await show_tenant(call);
 }
 
@@ -406,8 +435,9 @@ constexpr std::array kAccountsRoutes = {
     route_to<AccountsCall, create_tenant>(doc::kCreateTenant),
     route_to<AccountsCall, show_tenant>(doc::kGetTenant),
     route_to<AccountsCall, change_tenant>(doc::kChangeTenant),
-    route_to<AccountsCall, suspend_tenant>(doc::kSuspendTenant),
-    route_to<AccountsCall, resume_tenant>(doc::kResumeTenant),
+    route_to<AccountsCall, set_tenant_state<iam::TenantState::read_only>>(doc::kRestrictTenant),
+    route_to<AccountsCall, set_tenant_state<iam::TenantState::suspended>>(doc::kSuspendTenant),
+    route_to<AccountsCall, set_tenant_state<iam::TenantState::active>>(doc::kResumeTenant),
     route_to<AccountsCall, set_default_class>(doc::kSetDefaultClass),
     route_to<AccountsCall, delete_tenant>(doc::kDeleteTenant),
     route_to<AccountsCall, list_users>(doc::kListUsers),

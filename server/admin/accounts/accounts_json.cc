@@ -46,7 +46,10 @@ doc::Tenant tenant_json(const iam::TenantView& tenant) {
   doc::Tenant out;
   out.name = data.tenant.name();
   out.id = data.tenant.id();
-  out.state = data.tenant.suspended() ? doc::TenantState::suspended : doc::TenantState::active;
+  out.state = data.tenant.has_deletion() ? doc::TenantState::deleting
+              : data.tenant.suspended()  ? doc::TenantState::suspended
+              : data.tenant.read_only()  ? doc::TenantState::read_only
+                                         : doc::TenantState::active;
   if (data.tenant.created_us() != 0) out.created = doc::Time{data.tenant.created_us()};
   out.storage_class = class_text(data.tenant.storage_class());
   if (!data.tenant.names_of().empty()) out.shares_names_with = data.tenant.names_of();

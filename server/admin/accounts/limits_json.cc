@@ -49,15 +49,20 @@ doc::Limited name_of(limits::Subject::Kind kind) {
   }
 }
 
-doc::Limits subject_json(const limits::Subject& subject, std::string_view name) {
+doc::Limits values_json(doc::Limited of, std::string_view name, const Limits& limits) {
   doc::Limits out;
-  out.of = name_of(subject.kind);
+  out.of = of;
   out.name = name;
   for (const Member& member : kMembers) {
-    if (member.is_set(subject.limits)) out.*member.shown = (subject.limits.*member.get)();
+    if (member.is_set(limits)) out.*member.shown = (limits.*member.get)();
   }
-  if (subject.limits.has_deduplicate()) out.deduplicate = subject.limits.deduplicate();
-  if (subject.limits.has_compress()) out.compress = subject.limits.compress();
+  if (limits.has_deduplicate()) out.deduplicate = limits.deduplicate();
+  if (limits.has_compress()) out.compress = limits.compress();
+  return out;
+}
+
+doc::Limits subject_json(const limits::Subject& subject, std::string_view name) {
+  doc::Limits out = values_json(name_of(subject.kind), name, subject.limits);
   const auto stored = subject.has_any_quota() ? subject.counters->stored.told() : std::nullopt;
   if (stored) {
     out.stored_bytes = stored->bytes;
@@ -80,6 +85,9 @@ std::vector<doc::Limits> limits_json(const iam::TenantView& tenant, const limits
   for (const auto& [name, bucket] : tenant.data().buckets.all()) {
     add(limits::find(subjects.buckets, limits::bucket_name(tenant.name(), name)), name);
   }
+  const iam::Tenant& record = tenant.data().tenant;
+  if (record.has_new_users()) out.push_back(values_json(doc::Limited::new_users, tenant.name(), record.new_users()));
+  if (record.has_new_tenants()) out.push_back(values_json(doc::Limited::new_tenants, tenant.name(), record.new_tenants()));
   return out;
 }
 
@@ -87,6 +95,7 @@ Result<LimitsChange> read_limits_change(const doc::LimitsRequest& given) {
   if (given.user == "" || given.bucket == "" || (given.user && given.bucket)) {
     return Error(Errc::invalid, "specify either \"user\" or \"bucket\", or neither for the tenant");
   }
+  if (given.default_for && (given.user || given.bucket)) return Error(Errc::invalid, "a default has no \"user\" or \"bucket\"");
   const auto is_given = [&given](const Member& member) { return (given.*member.wanted).has_value(); };
   if (std::ranges::none_of(kMembers, is_given) && !given.deduplicate && !given.compress) {
     return Error(Errc::invalid, "no limit is specified");
@@ -94,6 +103,8 @@ Result<LimitsChange> read_limits_change(const doc::LimitsRequest& given) {
   LimitsChange out;
   if (given.user) out.what = {iam::Limited::Kind::user, *given.user};
   if (given.bucket) out.what = {iam::Limited::Kind::bucket, *given.bucket};
+  if (given.default_for == doc::Newcomers::users) out.what.kind = iam::Limited::Kind::new_users;
+  if (given.default_for == doc::Newcomers::tenants) out.what.kind = iam::Limited::Kind::new_tenants;
   out.edit = [given](Limits& edited) {
     if (given.deduplicate) edited.clear_deduplicate();
     if (given.deduplicate && given.deduplicate->value) edited.set_deduplicate(*given.deduplicate->value);

@@ -1,10 +1,6 @@
-// The part of the admin API that tells what tenants have used: /admin/v1/usage of all, /admin/v1/tenants/NAME/usage of one, which
-// its own root user may ask for as well. Questions alone, though they are sent as POST, for they have a body:
-//
-//   {"bucket": "photos", "from": "2026-12-01T00:00:00Z", "to": "2027-01-01T00:00:00Z", "by": "day"}
-//
-// All of it may be absent: then it is about all buckets, in this month, as one period. Every node answers for itself.
-// Thread-safe; what it is made from outlives it.
+// The part of the admin API that tells what tenants have used and what they owe: /admin/v1/usage of all, and
+// /admin/v1/tenants/NAME/usage and .../bill of one, which its own root user may ask for as well. These are questions, though they
+// are sent as POST, because they have a body. Every node answers for itself. Thread-safe; what it is made from outlives it.
 #pragma once
 
 #include <boost/json.hpp>
@@ -14,30 +10,35 @@
 #include <string_view>
 
 #include "gateway/billing/prices.h"
+#include "gateway/iam/directory.h"
 #include "gateway/usage/report.h"
-#include "server/admin/operation.h"
+#include "server/admin/admin_part.h"
 
 namespace gabion::serve {
 
-class UsageApi {
+class UsageApi final : public AdminPart {
  public:
   using FindBooks = std::function<gateway::usage::Books*()>;  // nullptr: this node is still starting
-  UsageApi(metadata::Metadata& metadata, FindBooks books, std::optional<gateway::billing::Prices> prices, Clock& clock)
-      : metadata_(metadata), books_(std::move(books)), prices_(std::move(prices)), clock_(clock) {}
+  struct Needs {
+    metadata::Metadata& metadata;
+    gateway::iam::Directory& directory;
+    FindBooks books;
+    std::optional<gateway::billing::Prices> prices;
+    Clock& clock;
+    Executor reports;  // a thread that serves no requests
+  };
+  explicit UsageApi(Needs needs) : needs_(std::move(needs)) {}
 
-  AdminRoutes routes();
+  AdminRoutes routes() override;
+  // PRICE_MISSING.
+  task<Result<void>> report(Context ctx, ClusterView& view) override;
   // Whose usage or bill the path is about: "" of all tenants; nullopt when it is about something else.
   static std::optional<std::string> tenant_of(std::string_view path);
 
-  const std::optional<gateway::billing::Prices>& prices() const { return prices_; }
+  const std::optional<gateway::billing::Prices>& prices() const { return needs_.prices; }
 
  private:
-  AdminResult answer(AdminCall call);
-
-  metadata::Metadata& metadata_;
-  const FindBooks books_;
-  const std::optional<gateway::billing::Prices> prices_;
-  Clock& clock_;
+  const Needs needs_;
 };
 
 }  // namespace gabion::serve

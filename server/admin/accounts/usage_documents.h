@@ -16,8 +16,10 @@ struct UsageQuery {
   std::optional<std::string> bucket;
   std::optional<Time> from, to;
   std::optional<UsagePeriod> by;
+  std::optional<std::uint64_t> limit = {};  // of items; absent: all
+  std::optional<std::string> after = {};    // `next` of the previous page
 };
-BOOST_DESCRIBE_STRUCT(UsageQuery, (), (bucket, from, to, by))
+BOOST_DESCRIBE_STRUCT(UsageQuery, (), (bucket, from, to, by, limit, after))
 
 struct StoredUse {
   std::string class_;
@@ -38,10 +40,13 @@ struct BucketUse {
 BOOST_DESCRIBE_STRUCT(BucketUse, (), (from, to, tenant, bucket, bucket_id, storage, reads, writes, deletes, bytes_in, bytes_out))
 
 struct UsageReport {
-  Time from, to, stored_until;
+  Time from, to, stored_until;  // what the report covers
   std::vector<BucketUse> items;
+  std::optional<std::string> next;
+  std::optional<bool> final;  // only if the report ends with a month
+  std::optional<std::string> not_final_because;
 };
-BOOST_DESCRIBE_STRUCT(UsageReport, (), (from, to, stored_until, items))
+BOOST_DESCRIBE_STRUCT(UsageReport, (), (from, to, stored_until, items, next, final, not_final_because))
 
 struct BillQuery {
   std::string month;  // such as 2026-12
@@ -54,9 +59,10 @@ struct Charge {
   double quantity = 0;
   std::string unit;
   double price = 0;
-  std::string cost;
+  std::string cost;    // with six decimals
+  std::string amount;  // rounded for the currency. The amounts add up to `amount_due`
 };
-BOOST_DESCRIBE_STRUCT(Charge, (), (bucket, item, quantity, unit, price, cost))
+BOOST_DESCRIBE_STRUCT(Charge, (), (bucket, item, quantity, unit, price, cost, amount))
 
 // Written by gateway/billing/bill.cc, which `gabion admin bill` shares.
 struct Bill {
@@ -64,10 +70,12 @@ struct Bill {
   Time from, to;
   std::string currency, issuer;
   std::vector<Charge> items;
-  std::string total;
+  std::string total, amount_due;
+  bool final = false;
+  std::optional<std::string> not_final_because;
   std::optional<std::string> csv;
 };
-BOOST_DESCRIBE_STRUCT(Bill, (), (tenant, from, to, currency, issuer, items, total, csv))
+BOOST_DESCRIBE_STRUCT(Bill, (), (tenant, from, to, currency, issuer, items, total, amount_due, final, not_final_because, csv))
 
 inline constexpr Operation<UsageReport, UsageQuery> kGetUsage{"POST", "usage", "GetUsage",
                                                               "What all tenants have used; by default in this month."};

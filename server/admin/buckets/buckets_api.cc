@@ -266,9 +266,10 @@ constexpr std::array kBucketsRoutes = {
 
 AdminResult run_buckets_route(const BucketsApi::Needs& needs, const BucketsRoute& route, AdminCall asked) {
   CO_TRY(const gateway::iam::TenantPtr tenant, co_await needs.accounts.tenant(asked.ctx, asked.name));
-  CO_CHECK(check_not_suspended(*tenant));
+  if (route.changes) CO_CHECK(check_not_suspended(*tenant));
   asked.names[0] = tenant->name();
   DiskCall call(needs.layer, asked.ctx, root_of_view(*tenant), objects::Step("AdministerBuckets", route.operation.method, ""));
+  (*call).inspects = true;
   BucketsCall request{needs, std::move(asked.names), std::move(asked.body), *call};
   co_return co_await route.run(request);
 }

@@ -52,6 +52,7 @@ gateway::iam::IdentityPtr root_of_view(const gateway::iam::TenantView& tenant) {
 }
 
 Result<void> check_not_suspended(const gateway::iam::TenantView& tenant) {
+  if (tenant.data().tenant.has_deletion()) return Error(Errc::conflict, fmt::format("tenant {} is being deleted", tenant.name()));
   if (!tenant.data().tenant.suspended()) return {};
   return Error(Errc::conflict, fmt::format("tenant {0} is suspended: run `gabion admin tenant resume {0}`", tenant.name()));
 }

@@ -361,15 +361,17 @@ task<Result<void>> check_disks_level(metadata::Metadata& metadata, Context ctx) 
 }
 
 AdminResult run_disks_route(const DisksApi::Parts& parts, const DisksRoute& route, AdminCall asked) {
-  auto& [ctx, sent, tenant_name, names, body] = asked;
+  auto& [ctx, sent, tenant_name, names, body, items] = asked;
   CO_CHECK(co_await check_disks_level(*parts.metadata, ctx));
   CO_CHECK(check_body(route.operation, body));
   CO_TRY(const iam::TenantPtr tenant, co_await parts.accounts->tenant(ctx, tenant_name));
-  if (route.about != DisksRoute::About::devices) CO_CHECK(check_not_suspended(*tenant));
+  const bool lists_disks = route.operation.id == doc::kListDisks.id;
+  if (route.about != DisksRoute::About::devices && !lists_disks) CO_CHECK(check_not_suspended(*tenant));
   const bool of_disk = route.about == DisksRoute::About::one_disk;
   DiskCall call(*parts.layer, ctx, sent.by ? sent.by : root_of_view(*tenant),
                 objects::Step("AdministerDisks", route.operation.method, of_disk ? names[1] : ""), sent.head);
   (*call).access_key = sent.access_key;
+  (*call).inspects = lists_disks;
   if (of_disk) CO_CHECK(co_await open_disk(*parts.layer, *call, names[1]));
   DisksRequest request{parts, *parts.layer, tenant, std::move(names), std::move(body), *call};
   co_return co_await route.run(request);

@@ -21,34 +21,6 @@
 namespace gabion::serve {
 namespace {
 
-// Plans change nothing, and reading the audit log or what was used does not either.
-bool changes_something(const gateway::http::RequestHead& head) {
-  return head.method != "GET" && !head.path().ends_with("/plans") && !head.path().ends_with("/audit/records") &&
-         head.path() != TraceApi::kPath && !BucketsApi::only_reads(head.path()) &&
-         !head.path().ends_with("/nodes/ok-to-stop") && !UsageApi::tenant_of(head.path());
-}
-
-// An operator may ask for everything, but only root appoints operators. A tenant's root may ask for the tenant's usage and the
-// limits within it, and so may a user whose policies allow that, but only to read. A handover is for the tenant's root and those
-// with kHandOverAction.
-bool may_ask(const gateway::s3::Authentication& sender, const gateway::http::RequestHead& head, WallMicros now) {
-  namespace iam = gateway::iam;
-  const iam::Identity& who = *sender.identity;
-  const std::string_view route = head.path().substr(std::min(head.path().size(), kAdminPrefix.size()));
-  if (who.operates) return who.kind == iam::Identity::Kind::root || !match_path("tenants/{t}/users/{u}/operator", route);
-  const iam::api::RequestFacts facts(head, &who, sender.access_key, now);
-  if (DisksApi::is_handover_in(who.tenant, head.path())) {
-    return who.session.empty() &&
-           iam::api::decide_own(who, facts, iam::api::kHandOverAction, "*") == gateway::policy::Decision::allowed;
-  }
-  const bool is_open_to_root =
-      UsageApi::tenant_of(head.path()) == who.tenant || AccountsApi::is_open_to(*iam::root_of(who.tenant), head.path());
-  if (!is_open_to_root || who.device) return false;
-  if (who.kind == iam::Identity::Kind::root) return who.session.empty();
-  return !changes_something(head) &&
-         iam::api::decide_own(who, facts, iam::api::kViewUsageAction, "*") == gateway::policy::Decision::allowed;
-}
-
 // What of a request's body is logged and recorded: names of things. What is not listed may be a secret.
 constexpr std::string_view kRecorded[] = {
     "url", "region", "noCheck", "destination", "replicas",
@@ -64,13 +36,14 @@ constexpr std::string_view kRecorded[] = {
     "directory", "keep", "order", "readPercent", "displayName",
     "historyDays", "id", "all", "access", "expires", "maxDownloads", "maxFiles", "maxBytes",
     "creators", "codeRequired", "maxDays", "uploads", "bindDn", "base", "userFilter", "confirm",
-    "server", "from", "format", "enabled"};
+    "server", "from", "format", "enabled", "defaultFor"};
 
 void add_recorded_part(const boost::json::object& body, boost::json::object& out) {
   for (const std::string_view name : kRecorded) {
     const auto* value = body.if_contains(name);
     if (value != nullptr && !value->is_structured()) out[name] = *value;
   }
+  if (const auto* permissions = body.if_contains("permissions")) out["permissions"] = *permissions;
 }
 
 std::string recorded_part(const std::string& body) {
@@ -93,10 +66,11 @@ std::string recorded_path(std::string_view path) {
   return std::string(path.substr(0, at)).append(filter(path.substr(at)));
 }
 
-AdminAnswer denied(std::string_view why) {
+AdminAnswer denied(const Error& why) {
   boost::json::object detail;
   detail["code"] = "denied";
-  detail["message"] = why;
+  detail["message"] = why.message;
+  if (why.is(gateway::iam::kSuspended)) detail["reason"] = gateway::iam::kSuspended;
   boost::json::object out = document("Error");
   out["error"] = std::move(detail);
   AdminAnswer answer;
@@ -105,18 +79,83 @@ AdminAnswer denied(std::string_view why) {
   return answer;
 }
 
+// Without its last chunk, a client sees that the response is incomplete.
+task<Result<void>> send_streamed(gateway::http::Exchange& exchange, AdminAnswer answer) {
+  CO_CHECK(co_await exchange.begin_chunked(answer.status));
+  for (std::string piece = std::move(answer.body);;) {
+    CO_CHECK(co_await exchange.write(Bytes::copy_of(as_bytes(piece))));
+    if (answer.rest->ended()) co_return co_await exchange.end_chunked();
+    auto next = co_await answer.rest->next();
+    if (!next) LOG(warn, "admin", "a response is cut short", field("error", next.error().message));
+    CO_TRY(piece, std::move(next));
+  }
+}
+
 }  // namespace
+
+std::string_view AdminFront::path_of(const gateway::http::RequestHead& head) const {
+  return head.path().substr(audience_ == Audience::tenants ? head.path().find('/', 1) : 0);
+}
+
+// Plans change nothing, and reading the audit log or what was used does not either.
+bool AdminFront::changes_something(const gateway::http::RequestHead& head) const {
+  const std::string_view path = path_of(head);
+  return head.method != "GET" && !path.ends_with("/plans") && !path.ends_with("/audit/records") && path != TraceApi::kPath &&
+         !BucketsApi::only_reads(path) && !path.ends_with("/nodes/ok-to-stop") && !UsageApi::tenant_of(path);
+}
+
+// A tenant's root may ask for the tenant's usage and the limits within it, and so may a user whose policies allow that, but only
+// to read. A handover is for the tenant's root and those with kHandOverAction.
+bool AdminFront::tenant_may_ask(const gateway::s3::Authentication& sender, const gateway::http::RequestHead& head) const {
+  namespace iam = gateway::iam;
+  const iam::Identity& who = *sender.identity;
+  const std::string_view path = path_of(head);
+  const iam::api::RequestFacts facts(head, &who, sender.access_key, clock_.wall());
+  if (DisksApi::is_handover_in(who.tenant, path)) {
+    return who.session.empty() &&
+           iam::api::decide_own(who, facts, iam::api::kHandOverAction, "*") == gateway::policy::Decision::allowed;
+  }
+  const bool is_open_to_root =
+      UsageApi::tenant_of(path) == who.tenant || AccountsApi::is_open_to(*iam::root_of(who.tenant), path);
+  if (!is_open_to_root || who.device) return false;
+  if (who.kind == iam::Identity::Kind::root) return who.session.empty();
+  return !changes_something(head) &&
+         iam::api::decide_own(who, facts, iam::api::kViewUsageAction, "*") == gateway::policy::Decision::allowed;
+}
+
+task<Result<void>> AdminFront::authorize(gateway::http::Exchange& exchange, const gateway::s3::Authentication& sender) {
+  const gateway::iam::Identity& who = *sender.identity;
+  const auto& head = exchange.head();
+  const std::string_view path = path_of(head), route = path.substr(std::min(path.size(), kAdminPrefix.size()));
+  const bool is_admin_key = !who.admin_permissions.empty();
+  if ((who.operates || is_admin_key) && audience_ == Audience::tenants) {
+    co_return Error(Errc::denied, "this address serves tenants; operators use the admin port");
+  }
+  if (is_admin_key) {
+    CO_CHECK(co_await confirm_admin_keys(source_, exchange.context()));
+    if (!credentials_.find_admin_key(sender.access_key)) co_return Error(Errc::denied, "the admin key was revoked");
+    co_return check_permission(who, head.method, path.starts_with(kAdminPrefix) ? route : "");
+  }
+  if (who.operates) {
+    const bool needs_root = match_path("tenants/{t}/users/{u}/operator", route) || match_path("admin-keys", route) ||
+                            match_path("admin-keys/{name}/revoke", route);
+    if (!needs_root || who.kind == gateway::iam::Identity::Kind::root) co_return Result<void>();
+    co_return Error(Errc::denied, "only root may appoint or remove operators and manage admin keys");
+  }
+  const bool may_ask = tenant_may_ask(sender, head);
+  if (who.suspended && (!may_ask || changes_something(head))) co_return gateway::iam::account_suspended();
+  if (!may_ask) co_return Error(Errc::denied, "only the root user of the default tenant may operate the cluster");
+  co_return Result<void>();
+}
 
 task<Result<std::string>> AdminFront::admitted(gateway::http::Exchange& exchange, gateway::s3::Authentication& sender) {
   const auto who = gateway::s3::authenticate(exchange.head(), credentials_, auth_, clock_.wall());
+  if (!who && who.error().code == &gateway::s3::kExpiredToken) co_return Error(Errc::denied, "the key or session has expired");
   if (!who) co_return Error(Errc::denied, who.error().message);
   sender = *who;
   if (who->anonymous) co_return Error(Errc::denied, "the request is not signed");
   exchange.set_tenant(who->identity->tenant);
-  if (!may_ask(*who, exchange.head(), clock_.wall())) {
-    co_return Error(Errc::denied, who->identity->operates ? "only root may appoint or remove operators"
-                                                          : "only the root user of the default tenant may operate the cluster");
-  }
+  CO_CHECK(co_await authorize(exchange, *who));
   if (who->presigned || who->payload != gateway::s3::PayloadMode::signed_hash) {
     co_return Error(Errc::denied, "the admin API requires a signature in the headers that covers the body's hash");
   }
@@ -178,14 +217,16 @@ task<void> AdminFront::handle(gateway::http::Exchange& exchange) {
   AdminRequest request;
   AdminAnswer answered;
   if (!body) {
-    answered = body.error().code == Errc::denied ? denied(body.error().message) : admin_error(body.error());
+    answered = body.error().code == Errc::denied ? denied(body.error()) : admin_error(body.error());
   } else if (exchange.head().method != "GET" && to_lower(exchange.head().query()).find("dry") != std::string::npos) {
     answered = admin_error(Error(Errc::invalid, "a dry run is a member of the body, not a query parameter; nothing was done"));
   } else {
     request.method = exchange.head().method;
-    request.path = exchange.head().path();
+    request.path = path_of(exchange.head());
     request.body = std::move(*body);
-    if (!who.identity->operates) {
+    if (!who.identity->admin_permissions.empty()) {
+      request.admin_key = who.identity;
+    } else if (!who.identity->operates) {
       request.by = who.identity;
       request.head = &exchange.head();
       request.access_key = who.access_key;
@@ -196,7 +237,9 @@ task<void> AdminFront::handle(gateway::http::Exchange& exchange) {
   if (!recorded) answered = admin_error(Error(Errc::unknown_outcome,
                                               "the request was executed but could not be recorded in the audit log"));
   exchange.set_header("Content-Type", "application/json");
-  auto sent = co_await exchange.respond(answered.status, std::move(answered.body));
+  auto sending = answered.rest ? send_streamed(exchange, std::move(answered))
+                               : exchange.respond(answered.status, std::move(answered.body));
+  auto sent = co_await std::move(sending);
   (void)sent;  // the peer went away: nothing is left to do
 }
 

@@ -11,6 +11,9 @@ task<void> AdminHandler::handle(gateway::http::Exchange& exchange) {
   const auto& head = exchange.head();
   const std::string_view path = head.path();
   if (AdminFront::serves(path)) co_return co_await api_.handle(exchange);
+  if (path == "/metrics/tenants" && head.method == "GET" && tenant_metrics_ != nullptr) {
+    co_return co_await tenant_metrics_->handle(exchange);
+  }
   if (const auto probe = gateway::http::find_probe(head)) {
     co_return co_await gateway::http::answer_probe(exchange, *probe, health_, true);
   }

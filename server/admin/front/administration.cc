@@ -1,5 +1,6 @@
 #include "server/admin/front/administration.h"
 
+#include "server/admin/accounts/admin_keys_api.h"
 #include "server/admin/cluster/cluster_api.h"
 #include "server/admin/front/openapi.h"
 
@@ -32,18 +33,21 @@ Administration::Administration(Options options)
     : ask_(ask_through(options.peers, options.control.clock)),
       control_(with_ask(options.control, ask_)),
       accounts_(*options.accounts, *options.directory, options.limiter),
-      usage_(*options.control.metadata, std::move(options.books), std::move(options.prices), *options.control.clock),
+      usage_({*options.control.metadata, *options.directory, std::move(options.books), std::move(options.prices),
+              *options.control.clock, options.reports}),
       keys_(options.keys),
       upgrade_(*options.control.metadata, control_, ask_, *options.control.clock),
       traffic_(*options.control.metadata, control_, ask_, *options.control.clock),
       disk_parts_{options.control.metadata, options.accounts, options.directory},
       parts_(*options.control.parts),
-      api_(control_, ask_, parts_),
+      api_(control_, ask_, parts_, options.reports),
       front_(api_, *options.directory, options.region, *options.control.clock, options.audit) {
-  for (const AdminRoutes& routes : {cluster_routes(control_), accounts_.routes(), usage_.routes(), keys_.routes(),
-                                    upgrade_.routes(), traffic_.routes(), description_routes(parts_)}) {
+  for (const AdminRoutes& routes : {cluster_routes(control_), accounts_.routes(), keys_.routes(), upgrade_.routes(),
+                                    traffic_.routes(), admin_key_routes(*options.accounts, *options.control.clock),
+                                    description_routes(parts_)}) {
     parts_.add(routes);
   }
+  parts_.add(usage_);
 }
 
 void Administration::serve_disks(const gateway::objects::Layer& layer, const gateway::links::Links& links,

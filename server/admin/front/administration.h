@@ -21,7 +21,7 @@ class Administration final : public rpc::Handler {
   struct Options {
     ClusterControlOptions control;  // but for `ask`; `parts` is required
     rpc::Peers* peers = nullptr;
-    const gateway::iam::Directory* directory = nullptr;
+    gateway::iam::Directory* directory = nullptr;
     gateway::iam::Accounts* accounts = nullptr;
     gateway::limits::Limiter* limiter = nullptr;
     KeysApiOptions keys;
@@ -29,6 +29,7 @@ class Administration final : public rpc::Handler {
     gateway::audit::Trail* audit = nullptr;  // nullptr: there is none
     UsageApi::FindBooks books;
     std::optional<gateway::billing::Prices> prices;
+    Executor reports;  // for usage reports, bills and long lists
   };
   explicit Administration(Options options);
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "common/text.h"
+#include "server/admin/front/permissions.h"
 #include "server/admin/keys/key_documents.h"
 
 namespace gabion::serve {
@@ -47,6 +48,8 @@ boost::json::object describe_operation(const AdminOperation& operation, boost::j
   boost::json::object out;
   out["operationId"] = operation.id;
   out["summary"] = operation.summary;
+  const auto permissions = permissions_for(operation.method, operation.path);
+  if (!permissions.empty()) out["x-permissions"] = doc::to_json(permissions);
   if (auto parameters = path_parameters(operation.path); !parameters.empty()) out["parameters"] = std::move(parameters);
   if (operation.body != nullptr) {
     boost::json::object body = with_json_content("At most 64 KiB.", operation.body(schemas));

@@ -88,6 +88,19 @@ struct DestructionPlan {
 };
 BOOST_DESCRIBE_STRUCT(DestructionPlan, (), (keys, buckets))
 
+struct TenantDestructionRequest {
+  std::optional<bool> dry_run;
+};
+BOOST_DESCRIBE_STRUCT(TenantDestructionRequest, (), (dry_run))
+
+struct TenantDestructionPlan {
+  std::string tenant;
+  std::vector<std::string> buckets, keys;
+  std::uint64_t users = 0;
+  std::optional<std::uint64_t> objects, bytes;  // absent while keys move between metadata groups
+};
+BOOST_DESCRIBE_STRUCT(TenantDestructionPlan, (), (tenant, buckets, keys, users, objects, bytes))
+
 struct Destruction {
   std::string id;
   std::uint64_t objects = 0, bytes = 0;
@@ -133,5 +146,7 @@ inline constexpr Operation<ReceiptKey> kGetReceiptKey{"GET", "kms/receipt-key", 
 
 inline constexpr Operation<Either<Destruction, DestructionPlan>, DestructionRequest> kDestroyData{
     "POST", "kms/destructions", "DestroyData", "Destroy a tenant's data, a bucket or an object."};
+inline constexpr Operation<Either<Destruction, TenantDestructionPlan>, TenantDestructionRequest> kDestroyTenant{
+    "POST", "tenants/{tenant}/destroy", "DestroyTenant", "Start the job that deletes a tenant with its data, or find it again."};
 
 }  // namespace gabion::serve::doc

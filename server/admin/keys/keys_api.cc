@@ -9,6 +9,8 @@
 #include "common/time_judge.h"
 #include "gateway/data/keys/key_edits.h"
 #include "gateway/objects/names.h"
+#include "gateway/usage/stock.h"
+#include "server/admin/admin_api.h"
 #include "server/admin/json_texts.h"
 #include "server/admin/keys/key_documents.h"
 #include "server/admin/paths.h"
@@ -23,6 +25,10 @@ using boost::json::object;
 
 struct KeysCall : AdminCall {
   const KeysApiOptions& options;
+
+  std::string caller() const {
+    return sent.admin_key ? sent.admin_key->arn : gateway::iam::root_arn(gateway::iam::kDefaultTenant);
+  }
 
   // By its id, or as "acme" or "acme/payroll".
   task<Result<data::KnownKeyPtr>> key() const {
@@ -151,28 +157,28 @@ Result<data::Destruction> order_in(const gateway::iam::CredentialSource& tenants
   return what;
 }
 
-// What an order would destroy, or why it would be refused.
-task<Result<doc::DestructionPlan>> rehearse(KeysCall& call, data::Destruction what) {
-  CO_CHECK(co_await call.options.destroyer->check(call.ctx, what));
+task<Result<doc::DestructionPlan>> plan_for_tenant(KeysCall& call, std::string tenant) {
   doc::DestructionPlan out;
-  std::vector<std::string> keys, buckets;
-  if (!what.bucket().empty()) {
-    buckets.push_back(what.bucket());
-    out.buckets = std::move(buckets);
-    co_return out;
-  }
+  std::vector<std::string>& keys = out.keys.emplace();
   const auto known = call.options.keys->known();
   for (const auto& [id, key] : known->keys) {
-    const bool its_own = key->record.tenant() == what.tenant() && key->record.bucket() == 0 &&
-                         key->record.state() != data::KEY_DESTROYED;
+    const bool its_own =
+        key->record.tenant() == tenant && key->record.bucket() == 0 && key->record.state() != data::KEY_DESTROYED;
     if (its_own) keys.push_back(name_of(key->record));
   }
   CO_TRY(const auto all, co_await call.options.metadata->buckets(call.ctx));
   for (const metadata::Bucket& bucket : all) {
-    if (bucket.owner() == what.tenant()) buckets.push_back(bucket.name());
+    if (bucket.owner() == tenant) out.buckets.push_back(bucket.name());
   }
-  out.keys = std::move(keys);
-  out.buckets = std::move(buckets);
+  co_return out;
+}
+
+// What an order would destroy, or why it would be refused.
+task<Result<doc::DestructionPlan>> rehearse(KeysCall& call, data::Destruction what) {
+  CO_CHECK(co_await call.options.destroyer->check(call.ctx, what));
+  if (what.bucket().empty()) co_return co_await plan_for_tenant(call, what.tenant());
+  doc::DestructionPlan out;
+  out.buckets.push_back(what.bucket());
   co_return out;
 }
 
@@ -210,7 +216,66 @@ task<Result<std::shared_ptr<const data::Destruction>>> find_destruction(KeysCall
 
 task<Result<doc::Destruction>> show_destruction(KeysCall& call) {
   CO_TRY(const auto what, co_await find_destruction(call));
-  co_return destruction_json(*what);
+  doc::Destruction out = destruction_json(*what);
+  if (!out.done || what->tenant().empty()) co_return out;
+  // The deletion of a tenant ends with its accounts.
+  const auto tenant = co_await call.options.accounts->tenant(call.ctx, what->tenant());
+  if (!tenant && tenant.error().code != Errc::not_found) co_return tenant.error();
+  out.done = !tenant || (*tenant)->data().tenant.deletion().id() != what->id();
+  co_return out;
+}
+
+task<Result<doc::TenantDestructionPlan>> plan_deletion(KeysCall& call, const gateway::iam::TenantView& tenant) {
+  CO_TRY(const doc::DestructionPlan names, co_await plan_for_tenant(call, tenant.name()));
+  doc::TenantDestructionPlan out{tenant.name(), {}, {}, tenant.data().users.size(), {}, {}};
+  if (names.keys) out.keys = *names.keys;
+  for (const std::string& bucket : names.buckets) out.buckets.emplace_back(gateway::objects::name_in_tenant(bucket));
+  const auto stock = co_await gateway::usage::take_stock(*call.options.metadata, call.ctx, call.options.clock->wall());
+  if (!stock) co_return out;
+  std::uint64_t objects = 0, bytes = 0;
+  for (const auto& bucket : stock->buckets()) {
+    if (bucket.tenant() != tenant.name()) continue;
+    for (const auto& stored : bucket.classes()) {
+      objects += stored.objects();
+      bytes += stored.bytes();
+    }
+  }
+  out.objects = objects;
+  out.bytes = bytes;
+  co_return out;
+}
+
+// The leader looks for locks once more, and then records the destruction or withdraws the order.
+task<Result<doc::Destruction>> wait_for_deletion(KeysCall& call, std::string tenant, data::KeyId id) {
+  constexpr Duration kPoll = std::chrono::milliseconds(250), kPatience = std::chrono::seconds(40);
+  Clock& clock = *call.options.clock;
+  call.names[0] = id.to_hex();
+  for (const TimePoint end = clock.now() + kPatience; clock.now() < end;) {
+    const auto now = co_await call.options.accounts->tenant(call.ctx, tenant);
+    auto order = co_await show_destruction(call);
+    if (order || order.error().code != Errc::not_found) co_return order;
+    if (!now) co_return now.error();
+    if (!(*now)->data().tenant.has_deletion()) {
+      CO_CHECK(co_await call.options.destroyer->check_unlocked(call.ctx, tenant));
+      co_return Error(Errc::conflict, "a version was locked meanwhile, so nothing was deleted; try again");
+    }
+    co_await clock.sleep(kPoll);
+  }
+  co_return Error(Errc::unknown_outcome, "the job is still checking the tenant's locks; repeat the request to follow it");
+}
+
+AdminResult destroy_tenant(KeysCall& call, doc::TenantDestructionRequest given) {
+  CO_CHECK(check_member_names(call.body, doc::member_names<doc::TenantDestructionRequest>()));
+  CO_TRY(const auto tenant, co_await call.options.accounts->tenant(call.ctx, call.name));
+  CO_CHECK(co_await call.options.accounts->check_deletable(call.ctx, tenant->name()));
+  if (!tenant->data().tenant.has_deletion()) CO_CHECK(co_await call.options.destroyer->check_unlocked(call.ctx, tenant->name()));
+  if (given.dry_run.value_or(false)) {
+    CO_TRY(const auto plan, co_await plan_deletion(call, *tenant));
+    co_return doc::write(plan);
+  }
+  CO_TRY(const data::KeyId id, co_await call.options.destroyer->order_deletion(call.ctx, tenant->name(), call.caller()));
+  CO_TRY(const auto order, co_await wait_for_deletion(call, tenant->name(), id));
+  co_return doc::write(order);
 }
 
 task<Result<doc::SignedReceipt>> show_receipt(KeysCall& call) {
@@ -248,6 +313,7 @@ constexpr std::array kKeysRoutes = {
     route_to<KeysCall, cancel_deletion>(doc::kCancelKeyDeletion),
     route_to<KeysCall, destroy_key>(doc::kDestroyEncryptionKey),
     route_to<KeysCall, destroy>(doc::kDestroyData),
+    route_to<KeysCall, destroy_tenant>(doc::kDestroyTenant),
     route_to<KeysCall, show_destruction>(doc::kGetDestruction),
     route_to<KeysCall, show_receipt>(doc::kGetReceipt),
     route_to<KeysCall, show_receipt_key>(doc::kGetReceiptKey),

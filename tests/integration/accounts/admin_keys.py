@@ -73,6 +73,8 @@ def no_further_rights(server):
     billing.run("admin-key", "create", "second", "--allow", "health", code=DENIED)
     billing.run("key", "create", "--tenant", "acme", "--root", code=DENIED)
     billing.run("tenant", "create", "acme", code=CONFLICT)
+    billing.run("tenant", "set", "acme", "--email", "it@acme.example")
+    billing.run("tenant", "set", "acme", "--email", "", code=REFUSED)
     billing.run("tenant", "set", "acme", "--public-access", "block")
     billing.run("tenant", "set", "acme", "--public-access", "allow", code=REFUSED)
     check(admin_json(server, "tenant", "show", "acme")["blocksPublicAccess"], "an admin key has unblocked public access")

@@ -132,7 +132,7 @@ TEST_CASE("every request of the admin API is for who operates the cluster, and a
   AllAnswers api;
   StoppedClock clock;
   for (const auto& [who, gets] : people) {
-    const Person credentials(who);
+    Person credentials(who);
     serve::AdminFront front(api, credentials, "us-east-1", clock);
     for (const auto& [kind, asked] : kRequests) {
       const std::string_view text = asked;
