@@ -20,7 +20,7 @@ constexpr std::size_t kUploadTagBytes = 4, kFolderLevelsMax = 32, kTopFolderByte
 
 Outcome<std::string> checked_name(std::string_view name) {
   if (!objects::check_name(name)) return Failure(kBadVisit, "A name must be 1 to 255 bytes of UTF-8, and not . or ..");
-  return portable_name(name);
+  return visitor_name(name);
 }
 
 Outcome<std::string> plan_folder(const Visit& visit) {
@@ -38,7 +38,7 @@ Outcome<std::string> plan_folder(const Visit& visit) {
   std::string out;
   for (const std::string_view name : names) {
     TRY(const std::string portable, checked_name(name));
-    out += (out.empty() ? portable_name(std::string(name) + tag) : portable) + '/';
+    out += (out.empty() ? visitor_name(std::string(name) + tag) : portable) + '/';
   }
   return out;
 }

@@ -12,6 +12,7 @@
 #include "gateway/http/parsed_body.h"
 #include "gateway/links/allowance.h"
 #include "gateway/links/arrival.h"
+#include "gateway/links/names.h"
 #include "gateway/links/routes.h"
 #include "gateway/links/tokens.h"
 #include "gateway/objects/versions.h"
@@ -139,9 +140,12 @@ task<Outcome<>> complete_upload(Visit& visit) {
   // The link may have ended while the body was on its way.
   CO_CHECK(co_await visit.renew_rights());
   Arrival arrival;
-  arrival.folder = ticket.folder();
-  arrival.name = ticket.name();
-  arrival.tagged = ticket.tagged();
+  // The ticket may be from a release that allowed more names.
+  for (const std::string_view name : split(ticket.folder(), '/')) {
+    if (!name.empty()) arrival.folder += visitor_name(name) + '/';
+  }
+  arrival.name = visitor_name(ticket.name());
+  arrival.tagged = visitor_name(ticket.tagged());
   options.conditions = prepare_write(visit, arrival);
   if (visit.subject != ticket.key()) options.target = visit.subject;
   const objects::UploadRef ref{ticket.key(), ticket.id()};

@@ -25,6 +25,13 @@ constexpr PreviewType kPreviewTypes[] = {
     {"txt", kPlainText},    {"pdf", "application/pdf"}, {"tsv", kPlainText},   {"mov", "video/mp4"},
 };
 
+// What any release of the sync client treats specially, in lower case. See client/sync/platform/rule_filter.cc.
+constexpr std::string_view kSpecialBeginnings[] = {".gabion", "~$", ".~lock.", ".#", ".goutputstream-", ".trash-"};
+constexpr std::string_view kSpecialEndings[] = {".git", "-wal", "-shm", "-journal", ".swp", ".part", ".tmp", "~"};
+constexpr std::string_view kSpecialNames[] = {
+    ".ds_store", "thumbs.db", "desktop.ini", "lost+found", ".trash", "$recycle.bin", "system volume information"};
+constexpr std::string_view kConflictMarks[] = {" (conflict 2", "_(conflict_2"};
+
 // The length of the control or directional formatting character that the text begins with, or 0.
 std::size_t hidden_character_bytes(std::string_view text) {
   const auto byte = [&](std::size_t i) { return i < text.size() ? static_cast<unsigned char>(text[i]) : 0U; };
@@ -67,6 +74,27 @@ std::string portable_name(std::string_view name) {
   if (out.empty() || is_windows_device(out)) out = '_' + std::string(utf8_prefix(out, kPortableNameMax - 1));
   if (out.back() == '.' || out.back() == ' ') out.back() = '_';
   return out;
+}
+
+std::string visitor_name(std::string_view name) {
+  std::string out = portable_name(name);
+  std::string lower = to_lower(out);
+  if (std::ranges::count(kSpecialNames, lower) != 0 ||
+      std::ranges::any_of(kSpecialBeginnings, [&](std::string_view beginning) { return lower.starts_with(beginning); })) {
+    out = portable_name('_' + std::string(utf8_prefix(out, kPortableNameMax - 1)));
+  }
+  lower = to_lower(out);
+  if (std::ranges::any_of(kSpecialEndings, [&](std::string_view ending) { return lower.ends_with(ending); }))
+    out = std::string(utf8_prefix(out, kPortableNameMax - 1)) + '_';
+  for (const std::string_view mark : kConflictMarks) {
+    for (std::size_t at = out.find(mark); at != std::string::npos; at = out.find(mark, at)) out[at + mark.size() - 2] = '-';
+  }
+  return out;
+}
+
+bool steers_sync_clients(std::string_view name) {
+  const std::string lower = to_lower(name);
+  return lower.starts_with(".gabionignore") || lower == ".git";
 }
 
 std::string tagged_name(std::string_view name, std::string_view tag) {

@@ -217,6 +217,11 @@ TEST_CASE("names are made portable within 255 bytes") {
   CHECK(portable_name("..\\..\\c:evil") == ".._.._c_evil");
   CHECK(portable_name("Nul.txt") == "_Nul.txt");
   CHECK(portable_name(".. ") == ".._");
+  CHECK(visitor_name(".gitignore") == ".gitignore");
+  CHECK(visitor_name(".GabionIgnore") == "_.GabionIgnore");
+  CHECK(visitor_name("a:(conflict:2026).txt") == "a_(conflict-2026).txt");
+  CHECK(visitor_name("~$" + std::string(251, 'a') + "~b") == "_~$" + std::string(251, 'a') + "_");
+  CHECK(visitor_name("_~$a.tmp_") == "_~$a.tmp_");
   CHECK(portable_name("a\u202egnp.exe\n") == "a_gnp.exe_");
   CHECK(tagged_name(".profile", "2") == ".profile (2)");
   std::string stem;
