@@ -89,6 +89,8 @@ class Files {
 
   // Errc::conflict also while a program has the file open for writing and it may be inconsistent.
   virtual Result<std::unique_ptr<FileReader>> open(const Seen& file) = 0;
+  // Whether downloads of so many bytes fit without anything being freed. Like stage(), it is for any thread.
+  virtual bool has_room_for(std::uint64_t /*bytes*/) const { return true; }
   // `name` has only letters, digits, '.' and '-'. Fails with Errc::exhausted if the rest of `size` bytes does not fit.
   virtual Result<std::unique_ptr<StagedWriter>> stage(const std::string& name, std::uint64_t size) = 0;
   virtual void discard(const Staged& staged) = 0;
@@ -101,7 +103,7 @@ class Files {
   virtual Result<Stamp> replace(const Staged& staged, Attributes attributes, const Seen& file) = 0;
   virtual Result<Stamp> set_attributes(const Seen& file, Attributes attributes) = 0;
   virtual Result<Stamp> move(const Seen& entry, const Seen& parent, const std::string& name) = 0;
-  // A folder must be empty. Anything else goes to the local trash.
+  // A folder must be empty. Anything else goes to the local trash, unless the drive is nearly full.
   virtual Result<> remove(const Seen& entry) = 0;
   // Moves a file to its path below kLeftOutFolder.
   virtual Result<> set_aside(const Seen& file) = 0;

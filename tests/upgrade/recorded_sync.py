@@ -37,7 +37,7 @@ def install(unpacked, home):
 def check_unchanged(laptop, disk, front):
     before, cursor = read_tree(laptop.home / "Home"), disk.head()
     front.reset()
-    laptop.says("Home: Up to date", "run", "--once", code=1)  # the other folder is paused
+    laptop.says("Home: 1 item is not synced", "run", "--once", code=1)  # a symbolic link. The other folder is paused
     check(any(map(FEED.match, front.requests)), f"the client did not read the feed: {front.requests}")
     # Each synced subfolder asks the server once to keep it.
     keeping = ["POST /_disk/v1/one-way/operations HTTP/1.1" for name in ONE_WAY if (laptop.home / name).exists()]

@@ -97,12 +97,14 @@ Result<> Folders::reload() {
 json::object Folders::status() {
   json::array folders;
   State overall = State::empty;
+  bool is_all_synced = !workers_.empty();
   Sample sample{clock_.now(), {}, traffic_.bytes(remote::Direction::up), traffic_.bytes(remote::Direction::down)};
   for (const auto& worker : workers_) {
     const Report report = worker->report();
     const FolderSettings folder = worker->folder();
     const State state = state_of(report, folder.paused, surroundings_.is_daemon);
     overall = std::min(overall, state);
+    is_all_synced &= is_up_to_date(report.status, state);
     folders.push_back(folder_json(folder, report, state));
     if (state != State::scanning && state != State::syncing) continue;
     sample.remaining.items += report.status.remaining.items;
@@ -111,6 +113,7 @@ json::object Folders::status() {
   json::object out;
   out["running"] = surroundings_.is_daemon;
   out["state"] = name_of(overall);
+  out["up_to_date"] = is_all_synced;
   out["servers"] = servers_json(settings_);
   out["progress"] = progress_json(meter_.measure(sample));
   out["sent_bytes"] = sample.sent;

@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include "client/sync/app/typed.h"
+#include "client/sync/file_path.h"
 #include "client/sync/names.h"
+#include "client/sync/platform/drive_space.h"
 #include "client/sync/platform/rule_filter.h"
 #include "client/sync/platform/system.h"
 #include "common/text.h"
@@ -14,6 +16,9 @@ namespace {
 constexpr std::size_t kSettingsBytesMax = 4 * MiB;
 constexpr std::string_view kSettingsFile = "settings.toml";
 constexpr std::string_view kKeysFile = kIsWindows ? "keys.dat" : "keys.toml";
+constexpr std::string_view kSpareFile = "spare";
+
+std::uint64_t spare_file_bytes(const DriveSpace& drive) { return std::min<std::uint64_t>(8 * MiB, drive.reserve() / 2); }
 
 // The file may be a symbolic link, as managers of dotfiles make them.
 Result<> load_file(const std::string& directory, std::string_view name, Settings& into) {
@@ -63,7 +68,17 @@ Result<Settings> Profile::load() const {
   return settings;
 }
 
+void Profile::keep_spare_room() const {
+  const std::string path = join_path(state_, kSpareFile);
+  const DriveSpace drive = drive_space(state_);
+  const std::uint64_t bytes = spare_file_bytes(drive);
+  if (bytes != 0 && drive.lacking(bytes) == 0 && !path_exists(path)) allocate_file(path, bytes);
+}
+
 Result<> Profile::update(const std::function<Result<>(Settings&)>& change) const {
+  std::error_code ignored;
+  if (const DriveSpace drive = drive_space(state_); drive.free < spare_file_bytes(drive))
+    std::filesystem::remove(file_path(join_path(state_, kSpareFile)), ignored);
   TRY(const FileHandle lock, lock_file(state_ + "/settings.lock", IfLocked::wait));
   TRY(const Settings before, load());
   Settings after = before;

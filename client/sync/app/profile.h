@@ -23,6 +23,10 @@ class Profile {
   // Loads, changes and saves the settings, while no other process does. An error of `change` saves nothing.
   Result<> update(const std::function<Result<>(Settings&)>& change) const;
 
+  // Sets a few megabytes aside if the drive has room. update() gives them up on a full drive, so that the settings and the
+  // databases can record a change that frees space.
+  void keep_spare_room() const;
+
   // A lock is held until its descriptor is closed. Errc::would_block if another process has it.
   Result<FileHandle> try_lock_daemon() const;
   // Whichever process has this lock may open the databases: the daemon, or a command while there is no daemon.

@@ -91,7 +91,8 @@ std::string message_of(const Status& status, State state) {
     case State::idle:
     case State::empty: break;
   }
-  return "Up to date.";
+  if (is_up_to_date(status, state)) return "Up to date.";
+  return fmt::format("{} {} not synced.", counted(status.unsyncable.count, "item"), status.unsyncable.count == 1 ? "is" : "are");
 }
 
 json::array warnings_of(const FolderSettings& folder, const Report& report) {
@@ -104,6 +105,12 @@ json::array warnings_of(const FolderSettings& folder, const Report& report) {
         fmt::format("The disk was restored to an earlier time. This computer's later versions are in {}. "
                     "Copy back those that you want, and delete that folder.",
                     kLeftOutFolder));
+  }
+  if (report.status.lacking_room.items > 0) {
+    warnings.emplace_back(fmt::format("Downloads of {} wait, so that {} stay free on the drive. {}",
+                                      format_size(report.status.lacking_room.bytes), format_size(report.drive.reserve()),
+                                      folder.is_on_demand() ? "Free some space, or run: gabion-sync unpin PATH"
+                                                            : "Free some space, or run: gabion-sync exclude SUBFOLDER"));
   }
   if (report.lost_database) {
     warnings.emplace_back("The database was damaged and has been set aside. Both sides are merged, and nothing is deleted.");
@@ -141,6 +148,8 @@ State state_of(const Report& report, bool is_paused, bool is_running) {
   if (status.failures.count > 0) return State::failed;
   return status.agrees() ? State::idle : State::waiting;
 }
+
+bool is_up_to_date(const Status& status, State state) { return state == State::idle && status.unsyncable.count == 0; }
 
 bool holds_older_versions(const Status& status) {
   return std::ranges::any_of(status.held_on_server.first, [](const Problem& held) { return !held.reason.empty(); });
@@ -193,15 +202,25 @@ json::object folder_json(const FolderSettings& folder, const Report& report, Sta
   json::object out;
   out["path"] = folder.path;
   out["url"] = folder.url();
+  out["title"] = report.disk.title;
+  out["owner"] = report.disk.owner;
+  out["label"] = folder.subfolder.empty() ? report.disk.label() : join_path(report.disk.label(), folder.subfolder);
   out["direction"] = kFlowNames.at(static_cast<std::size_t>(folder.flow));
   out["state"] = name_of(state);
   out["message"] = message_of(status, state);
+  out["up_to_date"] = is_up_to_date(status, state);
   if (state == State::stopped) out["cause"] = status.obstacle.code == Errc::denied ? "denied" : "unavailable";
   if (status.is_account_read_only) out["account"] = "read-only";
   if (state == State::stopped && status.obstacle.is(kSuspendedAccount)) out["account"] = "suspended";
   out["warnings"] = warnings_of(folder, report);
   out["excluded"] = json::array(folder.excluded.begin(), folder.excluded.end());
   out["remaining"] = json::object{{"items", status.remaining.items}, {"bytes", status.remaining.bytes}};
+  if (status.lacking_room.items > 0) {
+    out["drive_full"] = json::object{{"items", status.lacking_room.items},
+                                     {"needed_bytes", status.lacking_room.bytes},
+                                     {"free_bytes", report.drive.free},
+                                     {"reserve_bytes", report.drive.reserve()}};
+  }
   out["held_on_server"] = problems_json(status.held_on_server);
   out["held_locally"] = problems_json(status.held_locally);
   const std::optional<LastRun>& last = report.last_run;

@@ -10,6 +10,8 @@
 #include "client/sync/app/settings.h"
 #include "client/sync/engine/status.h"
 #include "client/sync/mount/on_demand.h"
+#include "client/sync/platform/drive_space.h"
+#include "client/sync/remote/account.h"
 
 namespace gabion::sync::app {
 
@@ -31,6 +33,8 @@ struct Report {
   bool lost_database = false;       // in this run
   std::optional<LastRun> last_run;  // while the folder is not being synced
   mount::Usage usage;               // of an on-demand folder
+  remote::DiskInfo disk;            // see known_title()
+  DriveSpace drive;                 // that the files are kept on
 };
 
 // The most urgent first.
@@ -38,6 +42,8 @@ enum class State { stopped, held, failed, scanning, syncing, paused, off, waitin
 
 std::string_view name_of(State state);
 State state_of(const Report& report, bool is_paused, bool is_running);
+// An idle folder may still have files that cannot be synced.
+bool is_up_to_date(const Status& status, State state);
 // Whether files that were replaced by older versions wait for approval, and not only deletions.
 bool holds_older_versions(const Status& status);
 

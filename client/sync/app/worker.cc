@@ -9,6 +9,7 @@
 #include <tuple>
 #include <utility>
 
+#include "client/sync/app/disk_title.h"
 #include "client/sync/app/typed.h"
 #include "client/sync/file_path.h"
 #include "client/sync/mount/conversion.h"
@@ -26,6 +27,7 @@ constexpr Duration kRetryDelay = std::chrono::seconds(2);
 constexpr Duration kRetryDelayMax = std::chrono::minutes(1);
 // While an editor saves an ignore file, it is empty or absent for a moment. Nothing must be uploaded by those rules.
 constexpr Duration kRulesSettle = std::chrono::seconds(1);
+constexpr Duration kChoreInterval = std::chrono::hours(1);
 constexpr WallMicros kFileTimeLag = 20'000;
 constexpr std::size_t kRecentEvents = 20;
 
@@ -76,6 +78,7 @@ Worker::Worker(const Surroundings& surroundings, const Settings& settings, Folde
           surroundings.siblings, {server_ ? server_->origin : "", folder_.disk}, [this] { waker_.wake(); },
           surroundings.clock.now()),
       on_demand_(on_demand),
+      disk_(known_title(surroundings.profile, folder_)),
       thread_([this] { run(); }) {}
 
 Worker::~Worker() {
@@ -109,6 +112,7 @@ void Worker::post(Action action, Reply reply) {
 Report Worker::report() const {
   const std::lock_guard lock(mutex_);
   Report out = report_;
+  out.disk = disk_;
   if (!open_) return out;
   std::uint64_t& bytes = out.status.remaining.bytes;
   for (const remote::Transfer& transfer : open_->session->transfers()) bytes -= std::min(bytes, transfer.done);
@@ -172,6 +176,7 @@ Result<> Worker::open() {
   const std::string directory = surroundings_.profile.directory_of(folder_);
   TRY_OK(make_private_directory(directory));
   TRY_OK(open_on_demand());  // first, as it makes room on a full drive
+  if (is_active_) surroundings_.profile.keep_spare_room();
   auto opened = std::make_unique<OpenFolder>();
   TRY(opened->store, open_database(database_path()));
   TRY(mount::OnDemand::Ports mounted, on_demand_ ? on_demand_->attach(*opened->store) : mount::OnDemand::Ports());
@@ -256,6 +261,7 @@ Result<> Worker::serve() {
         open_->files->erase_from_trash(folder_.excluded, *open_->excludes_since);
         open_->excludes_since.reset();
       }
+      do_chores_if_due();
     }
     if (!readiness || !is_active_) open_->engine->stand_by();
     if (is_stopping()) break;  // the step may have failed for no other reason
@@ -338,6 +344,17 @@ Result<> Worker::follow_renames() {
   return open_->engine->accept_renames();
 }
 
+// At rest, the server has just answered, and nothing waits for this thread.
+void Worker::do_chores_if_due() {
+  const TimePoint now = surroundings_.clock.now();
+  if (now < chores_at_ || open_->engine->phase() != Phase::idle || is_stopping()) return;
+  chores_at_ = now + kChoreInterval;
+  surroundings_.profile.keep_spare_room();
+  remote::DiskInfo disk = renew_title(surroundings_.profile, folder_, {*server_, surroundings_.clock});
+  const std::lock_guard lock(mutex_);
+  disk_ = std::move(disk);
+}
+
 void Worker::run_tasks(const Result<>& readiness) {
   for (const Task& task : take_tasks()) {
     Response response = task.action(*open_->engine, on_demand_.get());
@@ -375,11 +392,13 @@ void Worker::publish(const Result<>& readiness) {
   }
   std::vector<Event> recent = open_->store->events("", kRecentEvents);
   mount::Usage usage = on_demand_ ? on_demand_->usage() : mount::Usage();
+  const DriveSpace drive = drive_space(on_demand_ ? surroundings_.profile.state_directory() : folder_.path);
   published_at_ = surroundings_.clock.now();
   const std::lock_guard lock(mutex_);
   report_.status = std::move(status);
   report_.cursor = open_->store->setting(Setting::cursor);
   report_.usage = std::move(usage);
+  report_.drive = drive;
   report_.recent = std::move(recent);
   report_.polled_folders = open_->files->polled_folders();
   surroundings_.wake();

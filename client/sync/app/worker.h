@@ -67,6 +67,7 @@ class Worker {
   Result<> serve();
   Result<> load_rules();
   Result<> follow_renames();
+  void do_chores_if_due();
   std::string withheld_path() const;
   Result<> load_withheld();
   void save_withheld();
@@ -93,10 +94,13 @@ class Worker {
   std::uint64_t published_generation_ = 0;
   bool awaits_first_rest_ = true;
 
+  TimePoint chores_at_ = TimePoint::min();  // for the folder's thread
+
   mutable std::mutex mutex_;
   std::unique_ptr<OpenFolder> open_;  // only the folder's thread changes it
   std::vector<Task> tasks_;
   Report report_;
+  remote::DiskInfo disk_;
   bool is_stopping_ = false;
   std::thread thread_;
 };

@@ -336,6 +336,7 @@ Status Engine::status() {
   for (const auto& [key, reason] : parts.scanner.unreadable()) {
     if (const ItemPtr folder = parts.tree.get(key)) add_problem(status.failures, parts.tree, *folder, reason);
   }
+  status.lacking_room = findings.lacking_room;
   status.withheld = findings.withheld;
   status.waiting = findings.waiting;
   // Items that wait are only worth listing if nothing else explains why they do.

@@ -32,6 +32,7 @@ struct Status {
   Error obstacle;  // the folder is not there, the server is away or the key is revoked
   bool is_account_read_only = false;
   QueueSize remaining;
+  QueueSize lacking_room;  // the failures that wait for room on this computer
   // Deletions that wait for approval. Most have no reason.
   Problems held_on_server;
   Problems held_locally;

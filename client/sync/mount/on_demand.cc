@@ -175,6 +175,8 @@ class OnDemandFolder final : public OnDemand {
     }
     const Problems missing = pins_->failures();
     status.failures.count += missing.count;
+    status.lacking_room.items += pins_->lacking_room().items;
+    status.lacking_room.bytes += pins_->lacking_room().bytes;
     if (status.failures.first.empty()) status.failures.first = missing.first;
     for (const auto& [path, reason] : kNotices) {
       if (!has_entries(path)) continue;

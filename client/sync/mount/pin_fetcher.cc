@@ -1,5 +1,6 @@
 #include "client/sync/mount/pin_fetcher.h"
 
+#include <algorithm>
 #include <thread>
 
 #include "client/sync/jobs.h"
@@ -23,14 +24,16 @@ bool fits_batch(const Row& row) {
 
 bool PinFetcher::is_behind() const { return catalog_.total(Shelf::wanted).items != 0 && served_ != requests(); }
 
-Problems PinFetcher::failures() const { return catalog_.total(Shelf::wanted).items == 0 ? Problems() : failures_; }
+Problems PinFetcher::failures() const { return catalog_.total(Shelf::wanted).items == 0 ? Problems() : last_.failures; }
+
+QueueSize PinFetcher::lacking_room() const { return catalog_.total(Shelf::wanted).items == 0 ? QueueSize() : last_.lacking_room; }
 
 std::optional<Row> PinFetcher::wanted(Inode inode) {
   std::optional<Row> row = catalog_.get(inode);
   return is_enabled_ && row && row->shelf() == Shelf::wanted ? row : std::nullopt;
 }
 
-void PinFetcher::fetch(Volume::Lock& lock, Inode inode, Problems& failures) {
+void PinFetcher::fetch(Volume::Lock& lock, Inode inode, Findings& findings) {
   const std::optional<Row> row = wanted(inode);
   if (!row) return;
   Waiter waiter;
@@ -40,7 +43,10 @@ void PinFetcher::fetch(Volume::Lock& lock, Inode inode, Problems& failures) {
   };
   Result<> fetched = volume_.acquire(*row, Volume::Use::read);
   if (fetched) {
-    fetched = volume_.make_local(lock, inode, &waiter);
+    const std::uint64_t bytes = row->size - std::min(row->size, row->block_bytes);
+    fetched = volume_.make_room_for_download(arriving_bytes_ += bytes);
+    if (fetched) fetched = volume_.make_local(lock, inode, &waiter);
+    arriving_bytes_ -= bytes;
     volume_.release(inode, Volume::Use::read);
   }
   const std::optional<Row> missing = wanted(inode);
@@ -49,6 +55,8 @@ void PinFetcher::fetch(Volume::Lock& lock, Inode inode, Problems& failures) {
     volume_.note_change(missing->parent);
     return volume_.set_aside(*missing, join_path(kLostFolder, catalog_.path_of(*missing)));
   }
+  auto& [failures, lacking_room] = findings;
+  if (fetched.error().code == Errc::exhausted) lacking_room = {lacking_room.items + 1, lacking_room.bytes + row->size};
   if (failures.count++ >= kFailuresListed) return;
   failures.first.push_back({catalog_.path_of(*row), "It is not on this computer yet. " + fetched.error().message});
 }
@@ -84,17 +92,17 @@ void PinFetcher::distribute(Volume::Lock& lock, std::size_t threads, std::size_t
 void PinFetcher::run_if_due(Volume::Lock& lock) {
   if (!is_enabled_ || catalog_.total(Shelf::wanted).items == 0 || (!is_behind() && volume_.clock().now() < repeat_at_)) return;
   const std::uint64_t serving = requests();
-  Problems failures;
+  Findings findings;
   const std::size_t bulk_threads = std::min(threads_, kBulkThreadsMax);
   const auto fetch_batch = [&](Volume::Lock& held, const std::vector<Row>& rows) { volume_.make_local_together(held, rows); };
-  const auto fetch_one = [&](Volume::Lock& held, const std::vector<Row>& rows) { fetch(held, rows.front().inode, failures); };
+  const auto fetch_one = [&](Volume::Lock& held, const std::vector<Row>& rows) { fetch(held, rows.front().inode, findings); };
   distribute(lock, bulk_threads, kFilesTogether, fits_batch, fetch_batch);
   distribute(lock, threads_, 1, [](const Row& row) { return row.size <= kSmallFileMax; }, fetch_one);
   distribute(lock, bulk_threads, 1, [](const Row& row) { return row.size > kSmallFileMax; }, fetch_one);
   if (!is_enabled_ || !volume_.flush()) return;
   served_ = serving;
-  failures_ = std::move(failures);
-  repeat_at_ = volume_.clock().now() + kPassInterval + kPausePerFailure * static_cast<std::int64_t>(failures_.count);
+  last_ = std::move(findings);
+  repeat_at_ = volume_.clock().now() + kPassInterval + kPausePerFailure * static_cast<std::int64_t>(last_.failures.count);
   volume_.signal();
 }
 

@@ -18,13 +18,20 @@ class PinFetcher {
   // Whether there are files that no pass has tried.
   bool is_behind() const;
   Problems failures() const;
+  // Those of the failures that wait for room on the drive.
+  QueueSize lacking_room() const;
   // Releases the lock while it works. For one thread.
   void run_if_due(Volume::Lock& lock);
 
  private:
+  struct Findings {
+    Problems failures;
+    QueueSize lacking_room;
+  };
+
   std::uint64_t requests() const { return catalog_.wishes() + retries_; }
   std::optional<Row> wanted(Inode inode);
-  void fetch(Volume::Lock& lock, Inode inode, Problems& failures);
+  void fetch(Volume::Lock& lock, Inode inode, Findings& findings);
   // Hands the wanted rows that are `chosen` to threads, up to `together` at a time.
   void distribute(Volume::Lock& lock, std::size_t threads, std::size_t together, bool (*chosen)(const Row&),
                   const std::function<void(Volume::Lock&, const std::vector<Row>&)>& work);
@@ -36,7 +43,8 @@ class PinFetcher {
   std::uint64_t retries_ = 1;
   std::uint64_t served_ = 0;  // requests() when the last pass began
   TimePoint repeat_at_;
-  Problems failures_;
+  std::uint64_t arriving_bytes_ = 0;  // of the files that are being fetched one by one
+  Findings last_;
 };
 
 }  // namespace gabion::sync::mount

@@ -147,7 +147,7 @@ Result<std::unique_ptr<StagedWriter>> VirtualFiles::stage(const std::string& nam
   if (!file || ::fstat(file.get(), &status) != 0) return file_error(errno, "write the download");
   const auto present = static_cast<std::uint64_t>(status.st_size);
   const Volume::Lock lock = volume_.lock();
-  TRY_OK(volume_.make_room(size - std::min(size, present)));
+  TRY_OK(volume_.make_room_for_download(size - std::min(size, present)));
   return std::unique_ptr<StagedWriter>(std::make_unique<Writer>(*this, name, std::move(file), present));
 }
 

@@ -117,6 +117,8 @@ class Volume {
   void set_cache_limit(std::uint64_t bytes) { options_.cache_bytes = bytes; }
   // Evicts until the drive has room for these bytes. Errc::exhausted.
   Result<> make_room(std::uint64_t bytes);
+  // The same for bytes that no program waits for, which leave the drive's reserve free.
+  Result<> make_room_for_download(std::uint64_t bytes);
   // For an empty file or a folder, which may use some of the spare bytes.
   Result<> make_room_for_entry();
   // Evicts what may be evicted at and below the row, and returns what stays. The caller has asked the server.
@@ -172,6 +174,8 @@ class Volume {
   Result<> set_damaged_aside(Row& row, std::uint64_t size);
 
   std::uint64_t free_bytes() const;
+  // What the cache and downloads leave free. It is at least the spare bytes.
+  std::uint64_t reserve_bytes() const;
   std::uint64_t cache_limit() const;
   bool is_drive_full() const { return free_bytes() < options_.spare_bytes; }
   bool evict_until(const std::function<bool()>& is_enough);

@@ -195,7 +195,7 @@ Result<> Volume::make_local(Lock& lock, Inode inode, const Waiter* waiter) {
 }
 
 void Volume::make_local_together(Lock& lock, const std::vector<Row>& rows) {
-  if (!make_room(rows.size() * kBatchDownloadBytesMax)) return;
+  if (!make_room_for_download(rows.size() * kBatchDownloadBytesMax)) return;
   std::vector<Fetcher::SmallFile> files;
   files.reserve(rows.size());
   for (const Row& row : rows) files.push_back({catalog_->path_of(row), row.source.digest});

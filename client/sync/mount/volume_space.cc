@@ -6,6 +6,7 @@
 #include <cerrno>
 
 #include "client/sync/mount/volume.h"
+#include "client/sync/platform/drive_space.h"
 
 namespace gabion::sync::mount {
 namespace {
@@ -21,10 +22,16 @@ std::uint64_t Volume::free_bytes() const {
   return ::fstatvfs(files_.get(), &drive) == 0 ? drive.f_bavail * drive.f_frsize : 0;
 }
 
+std::uint64_t Volume::reserve_bytes() const {
+  struct statvfs drive{};
+  const std::uint64_t total = ::fstatvfs(files_.get(), &drive) == 0 ? drive.f_blocks * drive.f_frsize : 0;
+  return std::max(options_.spare_bytes, DriveSpace{total}.reserve());
+}
+
 // Nothing is evicted offline, so the cache leaves half of the room for what the user saves then.
 std::uint64_t Volume::cache_limit() const {
-  const std::uint64_t room =
-      std::max(free_bytes() + catalog_->total(Shelf::cached).bytes, options_.spare_bytes) - options_.spare_bytes;
+  const std::uint64_t reserve = reserve_bytes();
+  const std::uint64_t room = std::max(free_bytes() + catalog_->total(Shelf::cached).bytes, reserve) - reserve;
   return std::min(options_.cache_bytes, room - std::min(room / 2, kSavingRoomMax));
 }
 
@@ -73,6 +80,10 @@ Result<> Volume::make_room(std::uint64_t bytes) {
   const bool is_in_vain = bytes != 0 && free_bytes() + catalog_->total(Shelf::cached).bytes < needed;
   if (is_in_vain || !evict_until(fits)) return file_error(ENOSPC, "keep the file on this computer");
   return {};
+}
+
+Result<> Volume::make_room_for_download(std::uint64_t bytes) {
+  return make_room(bytes <= kSmallEntryBytes ? bytes : bytes + reserve_bytes() - options_.spare_bytes);
 }
 
 Result<> Volume::make_room_for_entry() { return free_bytes() >= options_.spare_bytes / 2 ? Result<>() : make_room(0); }

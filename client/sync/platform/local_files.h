@@ -31,7 +31,8 @@ class LocalFiles : public Files {
   // it before each wait, also during a pause, and do not wait longer than it says.
   virtual FolderWait tend() = 0;
 
-  // Deletes the files that have come into the trash since that time from these paths or from below them.
+  // Deletes the files that have come into the trash since that time from these paths or from below them, and the unfinished
+  // downloads that have not been continued since then.
   virtual void erase_from_trash(const std::vector<std::string>& paths, WallMicros since) = 0;
 
   // How many folders are read at intervals because they cannot be watched.

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <cstdio>
 #include <ctime>
 #include <memory>
@@ -58,6 +59,8 @@ Result<> make_private_directory(const std::string& path);
 Result<std::string> read_whole_file(const std::string& path, std::size_t bytes_max, std::string_view title);
 // Atomic and durable. Only the user may read the file.
 Result<> replace_whole_file(const std::string& path, const std::string& text);
+// Creates a file that takes this much room on the drive, or else none.
+void allocate_file(const std::string& path, std::uint64_t bytes);
 // Encryption for this user, where the system has it.
 Result<std::string> protect_secret(std::string text);
 Result<std::string> reveal_secret(std::string stored);

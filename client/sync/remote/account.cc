@@ -1,5 +1,6 @@
 #include "client/sync/remote/account.h"
 
+#include <algorithm>
 #include <boost/json/serialize.hpp>
 
 #include "client/sync/remote/caller.h"
@@ -31,6 +32,19 @@ Outcome<Request> json_request(std::string path, Access access, const json::objec
   Request request("POST", std::move(path), access);
   request.body = Body(std::move(text));
   return request;
+}
+
+// The owners come with "marks", which an earlier server refuses.
+Result<std::vector<DiskInfo>> ask_for_disks(const std::function<Outcome<json::object>(const Request&)>& send) {
+  Request request("GET", api_path({}, "disks"), Access::none);
+  request.query["marks"] = "true";
+  Outcome<json::object> document = send(request);
+  if (!document && document.error().reason == "InvalidArgument") {
+    request.query.clear();
+    document = send(request);
+  }
+  if (!document) return Error(document.error());
+  return for_command(read_disks(*document));
 }
 
 }  // namespace
@@ -117,8 +131,25 @@ Result<> Account::revoke_device() {
 }
 
 Result<std::vector<DiskInfo>> Account::list_disks() {
-  TRY(const json::object document, parts_->caller.send_for_json(Request("GET", api_path({}, "disks"), Access::none)));
-  return for_command(read_disks(document));
+  return ask_for_disks([&](const Request& request) { return parts_->caller.send_for_json(request); });
+}
+
+Result<DiskInfo> Account::describe_disk(const std::string& disk) {
+  const auto attempt = [&](Request request) {
+    request.stall_timeout = std::chrono::seconds(2);
+    return parts_->caller.attempt_for_json(request);
+  };
+  TRY(const std::vector<DiskInfo> disks, ask_for_disks(attempt));
+  const auto found = std::ranges::find(disks, disk, &DiskInfo::name);
+  if (found == disks.end()) return Error(Errc::not_found, "The disk is not among yours.");
+  return *found;
+}
+
+Result<std::uint64_t> Account::size_of(const std::string& disk, const std::string& path) {
+  Request request("GET", api_path(disk, "space"), Access::read);
+  request.query["path"] = path;
+  TRY(const json::object document, for_command(parts_->caller.send_for_json(request)));
+  return for_command(read_size_of_files(document));
 }
 
 Result<> Account::create_disk(const std::string& name) {

@@ -44,6 +44,12 @@ struct DiskInfo {
   std::string name;
   std::string role;  // reader, editor or manager
   bool is_home = false;
+  std::string title = {};  // that of the disk, the name of a shared folder or file, or else `name`
+  std::string owner = {};  // of somebody else's home disk, or where a share is from
+  bool is_shared = false;
+  bool is_file = false;
+
+  std::string label() const { return owner.empty() ? title : title + " (" + owner + ")"; }
 };
 
 // A file or folder, a version of a file, or an item of the trash.
@@ -90,10 +96,14 @@ class Account {
   // Revokes the key in use, which must be one of log_in().
   Result<> revoke_device();
   Result<std::vector<DiskInfo>> list_disks();
+  // Its entry in list_disks(), in one short attempt.
+  Result<DiskInfo> describe_disk(const std::string& disk);
   Result<> create_disk(const std::string& name);
 
   Result<DiskEntry> find(const std::string& disk, const std::string& path);
   Result<DiskEntry> find_node(const std::string& disk, const std::string& id);
+  // The bytes of the current files at or below the path. The server counts them, which takes a while in a large folder.
+  Result<std::uint64_t> size_of(const std::string& disk, const std::string& path);
   // One short attempt.
   Result<FeedPage> changes(const std::string& disk, const std::string& cursor);
   // Whether the cursor has seen changes that a restore has left out.

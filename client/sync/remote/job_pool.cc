@@ -204,7 +204,11 @@ std::vector<FinishedJob> JobPool::carry_out(LaneKind kind, Worker& worker) {
 }
 
 std::vector<FinishedJob> JobPool::download_together(Worker& worker) {
-  const auto contents = fetch_contents(context_.disk, worker.caller, worker.jobs);
+  std::uint64_t bytes = 0;
+  for (const Job& job : worker.jobs) bytes += job.size;
+  // A single download asks for room before it asks the server.
+  std::vector<std::optional<std::string>> contents(worker.jobs.size());
+  if (context_.files.has_room_for(bytes)) contents = fetch_contents(context_.disk, worker.caller, worker.jobs);
   std::vector<FinishedJob> finished;
   finished.reserve(worker.jobs.size());
   for (std::size_t i = 0; i < worker.jobs.size(); ++i) {

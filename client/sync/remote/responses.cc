@@ -292,8 +292,23 @@ Outcome<std::vector<DiskInfo>> read_disks(const json::object& document) {
   return read_array<DiskInfo>(document, "disks", [](const json::object& object) -> Outcome<DiskInfo> {
     const std::string_view name = text_in(object, "name");
     if (!is_disk_name(name)) return malformed_response();
-    return DiskInfo{std::string(name), printable(text_in(object, "role")), flag_in(object, "home")};
+    const auto first_of = [&](std::initializer_list<std::string_view> members) {
+      const auto* const found = std::ranges::find_if(members, [&](auto member) { return !text_in(object, member).empty(); });
+      return found == members.end() ? std::string() : printable(text_in(object, *found));
+    };
+    DiskInfo disk{std::string(name), printable(text_in(object, "role")), flag_in(object, "home"), first_of({"title", "name"})};
+    disk.is_shared = flag_in(object, "shared");
+    disk.is_file = text_in(object, "kind") == "file";
+    if (disk.is_shared || !disk.is_home) disk.owner = first_of({"owner_display_name", "owner", "from_title", "from"});
+    return disk;
   });
+}
+
+Outcome<std::uint64_t> read_size_of_files(const json::object& document) {
+  const json::value* const files = document.if_contains("files");
+  const auto bytes = files && files->is_object() ? integer_in(files->get_object(), "bytes") : std::nullopt;
+  if (!bytes || *bytes < 0) return malformed_response();
+  return static_cast<std::uint64_t>(*bytes);
 }
 
 Outcome<Link> read_link(const json::object& document) {

@@ -49,6 +49,7 @@ Outcome<Approval> read_approval(const json::object& document);
 Outcome<DeviceKey> read_device_key(const json::object& document);
 Outcome<std::vector<OpenFile>> read_open_files(const json::object& document);
 Outcome<std::vector<DiskInfo>> read_disks(const json::object& document);
+Outcome<std::uint64_t> read_size_of_files(const json::object& document);
 Outcome<Link> read_link(const json::object& document);
 Outcome<DiskEntry> read_entry(const json::object& document);
 

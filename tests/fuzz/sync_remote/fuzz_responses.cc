@@ -48,6 +48,7 @@ void check_json(std::string_view text) {
   (void)read_approvals(*document);
   (void)read_pieces(*document);
   (void)read_disks(*document);
+  (void)read_size_of_files(*document);
   (void)read_open_files(*document);
   (void)read_entries(*document, "entries");
 }

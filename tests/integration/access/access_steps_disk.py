@@ -276,4 +276,4 @@ def sync_folder(turn):
     turn.client.requests.append(f"gabion-sync run --once, of {disk} -> {output[:300]!r}")
     turn.client.received += local_contents(computer)
     turn.client.has_written = True
-    return "Up to date" in output
+    return any(text in output for text in ("Up to date", "item is not synced.", "items are not synced."))

@@ -7,6 +7,7 @@
 
 #include "client/sync/app/commands/browser_login.h"
 #include "client/sync/app/commands/commands.h"
+#include "client/sync/app/commands/disk_names.h"
 #include "client/sync/app/commands/lookup.h"
 #include "client/sync/app/terminal.h"
 #include "common/text.h"
@@ -46,8 +47,15 @@ Result<remote::DeviceKey> obtain_key(remote::Account account, const Arguments& a
 json::array disks_json(const std::string& origin, const std::vector<remote::DiskInfo>& disks) {
   json::array out;
   for (const remote::DiskInfo& disk : disks) {
-    out.push_back(
-        json::object{{"name", disk.name}, {"url", origin + "/" + disk.name}, {"role", disk.role}, {"home", disk.is_home}});
+    out.push_back(json::object{{"name", disk.name},
+                               {"url", origin + "/" + disk.name},
+                               {"role", disk.role},
+                               {"home", disk.is_home},
+                               {"title", disk.title},
+                               {"owner", disk.owner},
+                               {"label", disk.label()},
+                               {"shared", disk.is_shared},
+                               {"kind", disk.is_file ? "file" : "folder"}});
   }
   return out;
 }
@@ -57,7 +65,8 @@ void print_disks(const std::string& origin, const std::vector<remote::DiskInfo>&
   std::size_t width = 0;
   for (const remote::DiskInfo& disk : disks) width = std::max(width, disk.name.size());
   for (const remote::DiskInfo& disk : disks) {
-    print_line(fmt::format("{}/{:{}}  {}{}", origin, disk.name, width, disk.role, disk.is_home ? ", home" : ""));
+    print_line(fmt::format("{}/{:{}}  {}{}{}", origin, disk.name, width, disk.role, disk.is_home ? ", home" : "",
+                           quoted_label(disk.name, disk.label())));
   }
 }
 

@@ -32,6 +32,7 @@ struct Arguments {
   bool plain = false;
   bool browser = false;
   bool create = false;
+  bool dry_run = false;
   bool json = false;
   bool once = false;
 };

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "client/sync/app/commands/commands.h"
+#include "client/sync/app/commands/disk_names.h"
 #include "client/sync/app/commands/lookup.h"
 #include "client/sync/app/commands/shown_deletions.h"
 #include "client/sync/app/display.h"
@@ -113,7 +114,9 @@ Result<Exit> show_status(const Profile& profile, const Arguments& arguments) {
     // A daemon of an earlier release does not tell the direction.
     const std::string direction = folder.as_object().contains("direction") ? text_of(folder, "direction") : "";
     const std::string_view arrow = direction == "download-only" ? "<-" : direction.ends_with("-only") ? "->" : "<->";
-    print_line(fmt::format("{} {} {}", text_of(folder, "path"), arrow, text_of(folder, "url")));
+    const std::string url = text_of(folder, "url");
+    const std::string label = folder.as_object().contains("label") ? quoted_label(url, text_of(folder, "label")) : "";
+    print_line(fmt::format("{} {} {}{}", text_of(folder, "path"), arrow, url, label));
     print_line("  " + text_of(folder, "message"));
     if (const json::value* last = folder.as_object().if_contains("last_run");
         last != nullptr && !status.at("running").as_bool()) {

@@ -124,7 +124,7 @@ class CommandLine {
   void add_folder_commands() {
     CLI::App& folder = add("add", add_folder, "Sync a folder with a disk");
     folder.add_option("DIR", arguments_.path, "The folder; it is created if it is missing")->required();
-    folder.add_option("URL/DISK", arguments_.url, "The disk, as `disks` lists it, or DISK/SUBFOLDER")->required();
+    folder.add_option("URL/DISK", arguments_.url, "The disk's name or title, or DISK/SUBFOLDER")->required();
     folder.add_option("--exclude", arguments_.paths, "A path in the folder to leave on the server; may be repeated")
         ->allow_extra_args(false);
     folder.add_flag("--create", arguments_.create,
@@ -142,6 +142,9 @@ class CommandLine {
     folder.add_option_function<std::string>(
         "--cache", [this](const std::string& size) { arguments_.cache = size; },
         "How much an on-demand folder keeps besides pinned files; the default is 20GB");
+    auto* dry_run = folder.add_flag("--dry-run", arguments_.dry_run, "Only say whether the disk fits on the folder's drive");
+    dry_run->excludes("--create");
+    folder.add_flag("--json", arguments_.json, "Print JSON")->needs(dry_run);
     folder.footer("Without a login, it uses and stores AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.");
     add("remove", remove_folder, "Stop syncing a folder; no file is deleted").add_option("DIR", arguments_.path)->required();
     add("run", run_sync, "Sync all folders until stopped")

@@ -11,8 +11,11 @@
 #include <utility>
 
 #include "client/sync/app/commands/commands.h"
+#include "client/sync/app/commands/disk_names.h"
+#include "client/sync/app/commands/fit.h"
 #include "client/sync/app/commands/folder_changes.h"
 #include "client/sync/app/commands/lookup.h"
+#include "client/sync/app/disk_title.h"
 #include "client/sync/app/folders.h"
 #include "client/sync/app/terminal.h"
 #include "client/sync/app/typed.h"
@@ -71,10 +74,7 @@ Result<AccessKey> choose_key(const Settings& settings, const remote::Address& ad
     }
     if (error.code == Errc::unavailable) return error;
     if (first) continue;
-    std::vector<std::string> names;
-    if (const auto disks = account.list_disks())
-      std::ranges::transform(*disks, std::back_inserter(names), &remote::DiskInfo::name);
-    if (!names.empty()) error.message += fmt::format(" Your disks are: {}", fmt::join(names, ", "));
+    if (const auto disks = account.list_disks()) error.message += your_disks(*disks);
     first = std::move(error);
   }
   return *first;
@@ -93,6 +93,20 @@ Result<std::string> find_subfolder(const remote::Server& server, const FolderSet
   if (!found) return found.error();
   if (found->node.kind != Kind::folder) return Error(Errc::invalid, fmt::format("\"{}\" is not a folder.", folder.subfolder));
   return found->node.id;
+}
+
+// Of the folder as `add` would set it up. `known` is null for a new one.
+Result<Fit> fit_after_adding(const remote::Server& server, const Arguments& arguments, const FolderSettings& wanted,
+                             const FolderSettings* known) {
+  const FolderSettings& folder = known != nullptr ? *known : wanted;
+  const Flow flow = arguments.flow.value_or(folder.flow);
+  const bool is_on_demand = arguments.on_demand || (folder.is_on_demand() && !arguments.plain);
+  if (is_on_demand || flow == Flow::upload || flow == Flow::add) return Fit{0, drive_space(folder.path)};
+  std::vector<std::string> excluded = folder.excluded;
+  for (const std::string& typed : arguments.paths) {
+    TRY(excluded.emplace_back(), parse_relative_path(disk_spelling(typed)));
+  }
+  return measure_fit(account_at(server), folder, std::move(excluded), !folder.is_on_demand());
 }
 
 std::string new_folder_id() {
@@ -327,7 +341,7 @@ Result<Exit> add_folder(const Profile& profile, const Arguments& arguments) {
   FolderSettings wanted;
   TRY(wanted.path, real_path(arguments.path));
   if (!is_valid_utf8(wanted.path)) return Error(Errc::invalid, fmt::format("The path {} is not valid UTF-8.", wanted.path));
-  TRY(const remote::Address address, find_server(current, arguments.url));
+  TRY(const remote::Address address, find_disk(current, arguments.url, arguments.create));
   wanted.origin = address.origin;
   wanted.disk = address.disk;
   if (!address.subfolder.empty()) {
@@ -344,9 +358,17 @@ Result<Exit> add_folder(const Profile& profile, const Arguments& arguments) {
   if (!wanted.subfolder.empty()) {
     TRY(wanted.subfolder_id, find_subfolder(current.server(key), wanted, arguments.create));
   }
+  const Result<Fit> fit = fit_after_adding(current.server(key), arguments, wanted, known);
+  if (arguments.dry_run) {
+    if (!fit) return fit.error();
+    arguments.json ? print_fit_as_json(*fit) : print_line(describe_fit(*fit));
+    return Exit::done;
+  }
+  if (fit && !fit->fits()) print_error(describe_fit(*fit));
 
   std::optional<FolderSettings> before;
   std::optional<std::string> moved_from;
+  remote::DiskInfo disk;
   TRY_OK(change_settings(profile, [&](Settings& settings) -> Result<> {
     moved_from = follow_move(settings, wanted);
     TRY(FolderSettings * folder, check_place(settings, wanted));
@@ -381,12 +403,13 @@ Result<Exit> add_folder(const Profile& profile, const Arguments& arguments) {
       settings.keys.push_back(key);
     }
     wanted = *folder;
+    disk = renew_title(profile, wanted, account_at(settings.server(key)));  // before the daemon reads it
     return {};
   }));
   const bool is_repaired = before && before->id != wanted.id;
   if (is_repaired) delete_state(profile, *before);
   if (before && !is_repaired && before->is_on_demand() != wanted.is_on_demand()) TRY_OK(await_conversion(profile, *before));
-  print_line(fmt::format("{} is synced with {}", wanted.path, wanted.url()));
+  print_line(fmt::format("{} is synced with {}{}", wanted.path, wanted.url(), quoted_label(disk.name, disk.label())));
   if (wanted.flow != Flow::both) print_line(fmt::format("It is {}.", kFlowNames.at(static_cast<std::size_t>(wanted.flow))));
   if (wanted.is_on_demand()) {
     print_line(fmt::format("It is mounted while gabion-sync runs, with a cache of {}.", format_size(wanted.cache_bytes)));

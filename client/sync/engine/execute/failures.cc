@@ -38,6 +38,7 @@ void Failures::add(const Item& item, const Error& error, Cause cause) {
   failure.state = state_hash(item);
   failure.cause = cause;
   failure.is_conflict = error.code == Errc::conflict;
+  failure.is_exhausted = error.code == Errc::exhausted;
   const Duration first = failure.is_conflict ? kFirstConflictRetry : kFirstFailureRetry;
   const Duration delay = first * (1 << std::min(failure.attempts++, 16u));
   failure.retry_at = clock_.now() + std::min(delay, failure.is_conflict ? kConflictRetryMax : kFailureRetryMax);
@@ -52,8 +53,12 @@ std::optional<Failures::Retry> Failures::find(const Item& item) const {
   const bool is_shown = !failure.is_conflict || failure.attempts > kQuietConflicts;
   // A file that is written all the time keeps its delay.
   if (failure.state != state_hash(item) && !(failure.is_conflict && is_shown)) return std::nullopt;
-  return Retry{failure.retry_at, is_shown, *failure.reason, failure.cause == Cause::forbidden,
-               failure.is_conflict && failure.cause == Cause::local};
+  return Retry{failure.retry_at,
+               is_shown,
+               *failure.reason,
+               failure.cause == Cause::forbidden,
+               failure.is_conflict && failure.cause == Cause::local,
+               failure.is_exhausted};
 }
 
 }  // namespace gabion::sync

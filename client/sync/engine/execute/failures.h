@@ -29,6 +29,7 @@ class Failures {
     std::string_view reason;
     bool is_forbidden;
     bool is_in_use;
+    bool is_exhausted;
   };
   // Empty if the item has not failed, or has changed since.
   std::optional<Retry> find(const Item& item) const;
@@ -40,6 +41,7 @@ class Failures {
     TimePoint retry_at;
     unsigned attempts = 0;
     bool is_conflict = false;
+    bool is_exhausted = false;
     Cause cause = Cause::other;
   };
 

@@ -193,6 +193,8 @@ bool Scheduler::dispatch(const Item& planned, const Op& op, Findings& findings) 
   if (!changes_state_only) {
     if (const auto retry = failures_.find(item); retry && retry->at > clock_.now()) {
       if (retry->is_shown) add_problem(retry->is_in_use ? findings.waiting : findings.failures, tree_, item, retry->reason);
+      if (retry->is_exhausted && (op.type == Op::Type::download || op.type == Op::Type::make_folder))
+        findings.lacking_room = {findings.lacking_room.items + 1, findings.lacking_room.bytes + item.remote->size};
       retry_at(findings, retry->at, !retry->is_shown);
       return false;
     }

@@ -23,6 +23,7 @@ class Scheduler {
     Problems withheld;
     Problems waiting;
     Problems blocked;  // by another item
+    QueueSize lacking_room;
     std::vector<Key> withheld_keys;
     bool awaits_siblings = false;
     bool are_deletions_uncertain = false;  // some of what the guard counts may turn out to be moves or edits

@@ -222,4 +222,23 @@ Result<> FolderChanges::remove(const Seen& entry) {
   return moved;
 }
 
+// The file is checked again under a name that no program uses, as one may have saved it since the first check.
+Result<> FolderChanges::erase(const Seen& file) {
+  TRY(const FoundEntry found, find_unchanged(tree_, file));
+  TRY(const FileHandle folder, tree_.open_folder(kPrivateFolder));
+  const Slot aside{folder.get(), "erasing-" + std::to_string(clock_.wall())};
+  flusher_.changed(parent_path(file.path));
+  flusher_.changed(kPrivateFolder);
+  TRY_OK(tree_.rename(found.slot(), aside));
+  const bool has_writer = found.file && tree_.has_writer(found.file);
+  const Result<Inode> now = tree_.stat(aside);
+  const bool is_same = now && same_contents(now->stamp, found.inode.stamp);
+  if (!has_writer && is_same && ::unlinkat(aside.folder, aside.name.c_str(), 0) == 0) return {};
+  if (!tree_.rename(aside, found.slot())) {
+    const std::string copy = labelled_name(found.name, false, conflict_label(clock_.wall(), "unsynced"));
+    TRY_OK(tree_.rename(aside, {found.parent.get(), copy}));
+  }
+  return changed_meanwhile();
+}
+
 }  // namespace gabion::sync

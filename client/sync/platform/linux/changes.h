@@ -21,6 +21,8 @@ class FolderChanges {
   Result<Stamp> set_attributes(const Seen& file, Attributes attributes);
   Result<Stamp> move(const Seen& entry, const Seen& parent, const std::string& name);
   Result<> remove(const Seen& entry);
+  // Removes a file without the trash, which takes room and frees none.
+  Result<> erase(const Seen& file);
   Result<> set_aside(const Seen& file);
 
  private:

@@ -29,9 +29,10 @@ class LinuxFolder final : public LocalFiles {
  public:
   LinuxFolder(FolderOptions options, const Clock& clock, SystemCalls& calls)
       : clock_(clock),
+        room_(options.path),
         anchor_(std::move(options.path), std::move(options.id), calls),
         flusher_(anchor_),
-        staging_(flusher_),
+        staging_(flusher_, room_),
         open_files_(clock),
         watcher_(clock, calls),
         late_writes_(std::move(options.device), clock, flusher_),
@@ -68,6 +69,8 @@ class LinuxFolder final : public LocalFiles {
     return open_seen_file(std::move(tree), file, open_files_);
   }
 
+  bool has_room_for(std::uint64_t bytes) const override { return room_.has_room_for(bytes); }
+
   Result<std::unique_ptr<StagedWriter>> stage(const std::string& name, std::uint64_t size) override {
     TRY(FolderTree tree, anchor_.open());
     return staging_.stage(std::move(tree), name, size);
@@ -79,6 +82,7 @@ class LinuxFolder final : public LocalFiles {
 
   Result<Stamp> make_folder(const Seen& parent, const std::string& name) override {
     TRY(FolderChanges changes, begin_change());
+    TRY_OK(room_.check_room_for_folder());
     return changes.make_folder(parent, name);
   }
 
@@ -109,7 +113,7 @@ class LinuxFolder final : public LocalFiles {
 
   Result<> remove(const Seen& entry) override {
     TRY(FolderChanges changes, begin_change());
-    return changes.remove(entry);
+    return entry.kind != Kind::folder && room_.is_nearly_full() ? changes.erase(entry) : changes.remove(entry);
   }
 
   Result<> flush() override {
@@ -132,7 +136,9 @@ class LinuxFolder final : public LocalFiles {
 
   void erase_from_trash(const std::vector<std::string>& paths, WallMicros since) override {
     const Result<FolderTree> tree = find_root();
-    if (tree) sync::erase_from_trash(*tree, paths, since);
+    if (!tree) return;
+    sync::erase_from_trash(*tree, paths, since);
+    Staging::purge(*tree, since + kDownloadKeptNs / 1000);
   }
 
   std::size_t polled_folders() const override { return watcher_.polled(); }
@@ -194,7 +200,8 @@ class LinuxFolder final : public LocalFiles {
   }
 
   const Clock& clock_;
-  // These four synchronise themselves.
+  // These five synchronise themselves.
+  DownloadRoom room_;
   FolderAnchor anchor_;
   Flusher flusher_;
   Staging staging_;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <unistd.h>
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
@@ -71,6 +72,11 @@ Result<std::string> read_whole_file(const std::string& path, std::size_t bytes_m
 Result<> replace_whole_file(const std::string& path, const std::string& text) {
   TRY(const auto disk, PosixDisk::open_root(fs::path(path).parent_path()));
   return replace_file(*disk, fs::path(path).filename(), text);
+}
+
+void allocate_file(const std::string& path, std::uint64_t bytes) {
+  const FileHandle file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  if (file && ::posix_fallocate(file.get(), 0, static_cast<off_t>(bytes)) != 0) ::unlink(path.c_str());
 }
 
 // The file's mode is its protection.

@@ -1,10 +1,8 @@
 #include "client/sync/platform/linux/staging.h"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -28,7 +26,8 @@ void delete_download(int folder, const std::string& name) {
 
 class DownloadWriter final : public StagedWriter {
  public:
-  DownloadWriter(FolderTree tree, FileHandle folder, FileHandle file, std::string name, std::uint64_t size, Flusher& flusher)
+  DownloadWriter(std::shared_ptr<const FolderTree> tree, FileHandle folder, FileHandle file, std::string name, std::uint64_t size,
+                 Flusher& flusher)
       : tree_(std::move(tree)),
         folder_(std::move(folder)),
         file_(std::move(file)),
@@ -56,15 +55,15 @@ class DownloadWriter final : public StagedWriter {
   }
 
   Result<> checkpoint() override {
-    if (tree_.calls().sync_file(file_.get()) != 0) return abandon(errno);
+    if (tree_->calls().sync_file(file_.get()) != 0) return abandon(errno);
     may_have_checkpoint_ = true;
     TRY(const FileHandle note, write_small_file(folder_.get(), checkpoint_name(name_).c_str(), std::to_string(size_)));
-    if (tree_.calls().sync_file(note.get()) != 0 || !sync_folder()) return file_error(errno, "save the download");
+    if (tree_->calls().sync_file(note.get()) != 0 || !sync_folder()) return file_error(errno, "save the download");
     return {};
   }
 
   Result<Staged> finish() override {
-    TRY(const Inode inode, tree_.stat(file_));
+    TRY(const Inode inode, tree_->stat(file_));
     // A failed append may have left a part of its bytes.
     if (inode.stamp.size > size_ && ::ftruncate(file_.get(), static_cast<off_t>(size_)) != 0) return abandon(errno);
     drop_checkpoint();
@@ -82,7 +81,7 @@ class DownloadWriter final : public StagedWriter {
 
   bool sync_folder() {
     const FileHandle readable(::openat(folder_.get(), ".", O_RDONLY | O_CLOEXEC));
-    return readable && (tree_.calls().sync_file(readable.get()) == 0 || errno == EINVAL);
+    return readable && (tree_->calls().sync_file(readable.get()) == 0 || errno == EINVAL);
   }
 
   // After a failed sync the kernel may show bytes that the drive does not have.
@@ -92,7 +91,7 @@ class DownloadWriter final : public StagedWriter {
     return file_error(error_number, "save the download");
   }
 
-  FolderTree tree_;
+  const std::shared_ptr<const FolderTree> tree_;
   FileHandle folder_;
   FileHandle file_;
   const std::string name_;
@@ -121,13 +120,6 @@ Result<FileHandle> open_download(const FileHandle& folder, const std::string& na
   if (!file) return file_error(errno, "save the download");
   if (::flock(file.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) return file_error(errno, "save the download");
   return file;
-}
-
-std::uint64_t lacking_bytes(const FileHandle& folder, std::uint64_t needed) {
-  struct statvfs space{};
-  // Some file systems do not know their size.
-  if (::fstatvfs(folder.get(), &space) != 0 || space.f_blocks == 0) return 0;
-  return needed - std::min<std::uint64_t>(needed, space.f_bavail * space.f_frsize);
 }
 
 }  // namespace
@@ -160,16 +152,11 @@ Result<std::unique_ptr<StagedWriter>> Staging::stage(FolderTree tree, const std:
   }
   TRY(FileHandle file, open_download(folder, name));
   TRY(const Inode inode, tree.stat(file));
-  const std::uint64_t needed = size - std::min(size, inode.stamp.size);
-  if (lacking_bytes(folder, needed) != 0) {
-    const std::scoped_lock lock(mutex_);
-    trim_trash(tree, lacking_bytes(folder, needed));
-  }
-  if (const std::uint64_t lacking = lacking_bytes(folder, needed); lacking != 0) {
-    if (inode.stamp.size == 0) delete_download(folder.get(), name);
-    return Error(Errc::exhausted, fmt::format("The drive is full: the download needs {} more.", format_size(lacking)));
-  }
-  return std::make_unique<DownloadWriter>(std::move(tree), std::move(folder), std::move(file), name, inode.stamp.size, flusher_);
+  const auto shared = std::make_shared<const FolderTree>(std::move(tree));
+  auto writer = std::make_unique<DownloadWriter>(shared, std::move(folder), std::move(file), name, inode.stamp.size, flusher_);
+  auto admitted = room_.admit(std::move(writer), size, [&](std::uint64_t lacking) { trim_trash(*shared, lacking); });
+  if (!admitted && inode.stamp.size == 0) discard(*shared, {name, inode.stamp.identity});
+  return admitted;
 }
 
 void Staging::discard(const FolderTree& tree, const Staged& staged) {

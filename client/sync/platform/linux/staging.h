@@ -8,6 +8,7 @@
 #include <mutex>
 #include <string>
 
+#include "client/sync/platform/download_room.h"
 #include "client/sync/platform/linux/flusher.h"
 #include "client/sync/platform/linux/tree.h"
 #include "common/clock.h"
@@ -16,8 +17,8 @@ namespace gabion::sync {
 
 class Staging {
  public:
-  // `flusher` must outlive the writers too.
-  explicit Staging(Flusher& flusher) : flusher_(flusher) {}
+  // Both must outlive the writers too.
+  Staging(Flusher& flusher, DownloadRoom& room) : flusher_(flusher), room_(room) {}
 
   Result<std::unique_ptr<StagedWriter>> stage(FolderTree tree, const std::string& name, std::uint64_t size);
   void discard(const FolderTree& tree, const Staged& staged);
@@ -31,6 +32,7 @@ class Staging {
   Result<FileHandle> open_folder(const FolderTree& tree);
 
   Flusher& flusher_;
+  DownloadRoom& room_;
   std::mutex mutex_;
   bool checked_boot_ = false;
 };

@@ -162,4 +162,9 @@ Result<> FolderChanges::remove(const Seen& entry) const {
   return is_folder ? delete_entry(found) : move_to_trash(*tree_, found, entry.path, now_);
 }
 
+Result<> FolderChanges::erase(const Seen& entry) const {
+  TRY(const OpenEntry found, tree_->open_seen(entry, without_writers(entry, DELETE | FILE_WRITE_ATTRIBUTES)));
+  return delete_entry(found);
+}
+
 }  // namespace gabion::sync

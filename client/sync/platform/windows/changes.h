@@ -20,6 +20,8 @@ class FolderChanges {
   Result<Stamp> set_attributes(const Seen& file, Attributes attributes) const;
   Result<Stamp> move(const Seen& entry, const Seen& parent, const std::string& name) const;
   Result<> remove(const Seen& entry) const;
+  // Removes it without the trash, which takes room and frees none.
+  Result<> erase(const Seen& entry) const;
   Result<> set_aside(const Seen& file) const;
 
   // Of a process that ended between the two renames.

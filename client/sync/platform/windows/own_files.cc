@@ -120,6 +120,14 @@ Result<> replace_whole_file(const std::string& path, const std::string& text) {
   }
 }
 
+// A file that is not marked as sparse gets its clusters when it grows.
+void allocate_file(const std::string& path, std::uint64_t bytes) {
+  if (!replace_whole_file(path, {})) return;
+  std::error_code error;
+  std::filesystem::resize_file(file_path(path), bytes, error);
+  if (error) std::filesystem::remove(file_path(path), error);
+}
+
 Result<std::string> protect_secret(std::string text) {
   DATA_BLOB in = blob_of(text), out{};
   if (CryptProtectData(&in, L"gabion-sync", nullptr, nullptr, nullptr, CRYPTPROTECT_UI_FORBIDDEN, &out)) return take_blob(out);

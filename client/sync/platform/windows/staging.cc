@@ -107,7 +107,8 @@ std::string download_path(std::string_view name) {
   return fmt::format("{}/{}/{}", kStagingPath, crc32c(0, as_bytes(name)) % kFolders, name);
 }
 
-Result<std::unique_ptr<StagedWriter>> stage_download(SharedTree tree, const std::string& name, std::uint64_t size) {
+Result<std::unique_ptr<StagedWriter>> stage_download(const SharedTree& tree, DownloadRoom& room, const std::string& name,
+                                                     std::uint64_t size) {
   if (!is_staging_name(name)) return Error(Errc::invalid, "The download has an invalid name.");
   const std::string path = download_path(name);
   const Opening sole_writer{GENERIC_READ | GENERIC_WRITE, FILE_SHARE_READ, FILE_OPEN_IF};
@@ -118,14 +119,10 @@ Result<std::unique_ptr<StagedWriter>> stage_download(SharedTree tree, const std:
   }
   auto writer = std::make_unique<DownloadWriter>(tree, *std::move(file), name, size);
   TRY_OK(writer->resume());
-  const std::uint64_t needed = size - std::min(size, writer->size());
-  const auto lacking = [&] { return needed - std::min(needed, tree->space().free); };
-  if (lacking() != 0) {
-    trim_trash(*tree, lacking());
-    if (lacking() != 0)
-      return Error(Errc::exhausted, fmt::format("The drive is full: the download needs {} more.", format_size(lacking())));
-  }
-  return std::unique_ptr<StagedWriter>(std::move(writer));
+  const bool is_empty = writer->size() == 0;
+  auto admitted = room.admit(std::move(writer), size, [&](std::uint64_t lacking) { trim_trash(*tree, lacking); });
+  if (!admitted && is_empty && tree->erase(path)) forget_download(*tree, name, size);
+  return admitted;
 }
 
 void forget_download(const FolderTree& tree, std::string_view name, std::uint64_t size) {

@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <string>
+#include "client/sync/platform/download_room.h"
 #include "client/sync/platform/windows/tree.h"
 
 namespace gabion::sync {
@@ -11,7 +12,8 @@ namespace gabion::sync {
 std::string download_path(std::string_view name);
 
 // Files::stage(). A finished download is durable.
-Result<std::unique_ptr<StagedWriter>> stage_download(SharedTree tree, const std::string& name, std::uint64_t size);
+Result<std::unique_ptr<StagedWriter>> stage_download(const SharedTree& tree, DownloadRoom& room, const std::string& name,
+                                                     std::uint64_t size);
 // After the download has been moved away or deleted.
 void forget_download(const FolderTree& tree, std::string_view name, std::uint64_t size);
 // Deletes the downloads that have not been touched for a week.

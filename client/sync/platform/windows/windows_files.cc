@@ -17,6 +17,7 @@ class WindowsFolder final : public LocalFiles {
   WindowsFolder(const FolderOptions& options, const Clock& clock)
       : clock_(clock),
         drive_(options.path.starts_with("//") ? "" : options.path.substr(0, 3)),
+        room_(options.path),
         anchor_(options.path, options.id),
         watcher_(options.path, clock),
         next_purge_(clock.now()) {}
@@ -55,9 +56,11 @@ class WindowsFolder final : public LocalFiles {
 
   Result<std::unique_ptr<FileReader>> open(const Seen& file) override { return open_seen_file(anchor_, file, clock_.wall()); }
 
+  bool has_room_for(std::uint64_t bytes) const override { return room_.has_room_for(bytes); }
+
   Result<std::unique_ptr<StagedWriter>> stage(const std::string& name, std::uint64_t size) override {
-    TRY(SharedTree tree, anchor_.open());
-    return stage_download(std::move(tree), name, size);
+    TRY(const SharedTree tree, anchor_.open());
+    return stage_download(tree, room_, name, size);
   }
 
   void discard(const Staged& staged) override {
@@ -70,6 +73,7 @@ class WindowsFolder final : public LocalFiles {
 
   Result<Stamp> make_folder(const Seen& parent, const std::string& name) override {
     TRY(const FolderChanges changes, begin_change());
+    TRY_OK(room_.check_room_for_folder());
     return changes.make_folder(parent, name);
   }
 
@@ -100,7 +104,7 @@ class WindowsFolder final : public LocalFiles {
 
   Result<> remove(const Seen& entry) override {
     TRY(const FolderChanges changes, begin_change());
-    return changes.remove(entry);
+    return room_.is_nearly_full() ? changes.erase(entry) : changes.remove(entry);
   }
 
   // Only an administrator may flush a volume. But NTFS writes its journal in order, so one later change that is durable makes all
@@ -126,7 +130,10 @@ class WindowsFolder final : public LocalFiles {
   }
 
   void erase_from_trash(const std::vector<std::string>& paths, WallMicros since) override {
-    if (const Result<SharedTree> tree = anchor_.open()) sync::erase_from_trash(**tree, paths, since);
+    const Result<SharedTree> tree = anchor_.open();
+    if (!tree) return;
+    sync::erase_from_trash(**tree, paths, since);
+    purge_downloads(**tree, since + kDownloadKeptNs / 1000);
   }
 
   std::size_t polled_folders() const override { return watcher_.polled(); }
@@ -175,6 +182,7 @@ class WindowsFolder final : public LocalFiles {
 
   const Clock& clock_;
   const std::string drive_;  // "C:/", or empty on a file server
+  DownloadRoom room_;
   FolderAnchor anchor_;
   FolderWatcher watcher_;
   TimePoint next_purge_;

@@ -1,0 +1,34 @@
+#include "client/sync/app/disk_title.h"
+
+#include <tuple>
+
+namespace gabion::sync::app {
+namespace {
+
+// It has the title, a line feed and the owner.
+std::string title_path(const Profile& profile, const FolderSettings& folder) { return profile.directory_of(folder) + "/title"; }
+
+}  // namespace
+
+remote::DiskInfo known_title(const Profile& profile, const FolderSettings& folder) {
+  remote::DiskInfo disk{folder.disk, {}, false, folder.disk};
+  const auto text = read_whole_file(title_path(profile, folder), 16 * KiB, "the title");
+  const std::size_t end = text ? text->find('\n') : std::string::npos;
+  if (end == 0 || end == std::string::npos) return disk;
+  disk.title = text->substr(0, end);
+  disk.owner = text->substr(end + 1);
+  return disk;
+}
+
+remote::DiskInfo renew_title(const Profile& profile, const FolderSettings& folder, remote::Account account) {
+  remote::DiskInfo known = known_title(profile, folder);
+  const Result<remote::DiskInfo> disk = account.describe_disk(folder.disk);
+  if (!disk || (disk->title == known.title && disk->owner == known.owner)) return known;
+  known.title = disk->title;
+  known.owner = disk->owner;
+  if (make_private_directory(profile.directory_of(folder)))
+    std::ignore = replace_whole_file(title_path(profile, folder), known.title + "\n" + known.owner);
+  return known;
+}
+
+}  // namespace gabion::sync::app
