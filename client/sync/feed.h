@@ -17,6 +17,8 @@ namespace gabion::sync {
 
 // The reason of an error while the operator has suspended the account.
 inline constexpr std::string_view kSuspendedAccount = "AccountProblem";
+// The reason of an error if the server's certificate fails verification.
+inline constexpr std::string_view kUntrustedCertificate = "UntrustedCertificate";
 
 struct ListingPage {
   std::vector<RemoteNode> nodes;           // in any order; without the root

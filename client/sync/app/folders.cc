@@ -72,6 +72,7 @@ Folders::~Folders() {
 
 Result<> Folders::reload() {
   TRY(settings_, surroundings_.profile.load());
+  meter_ = {};  // what a paused folder has left to do is not progress
   traffic_.set_limit(remote::Direction::up, settings_.upload_limit);
   traffic_.set_limit(remote::Direction::down, settings_.download_limit);
   const Siblings::Member coming(siblings_, {}, [] {}, clock_.now());  // the workers wait for it, and so for each other
@@ -106,6 +107,7 @@ json::object Folders::status() {
     overall = std::min(overall, state);
     is_all_synced &= is_up_to_date(report.status, state);
     folders.push_back(folder_json(folder, report, state));
+    if (const AccessKey* key = settings_.key_of(folder)) folders.back().as_object()["user"] = key->user;
     if (state != State::scanning && state != State::syncing) continue;
     sample.remaining.items += report.status.remaining.items;
     sample.remaining.bytes += report.status.remaining.bytes;
@@ -116,6 +118,8 @@ json::object Folders::status() {
   out["up_to_date"] = is_all_synced;
   out["servers"] = servers_json(settings_);
   out["progress"] = progress_json(meter_.measure(sample));
+  out["upload_limit"] = settings_.upload_limit;
+  out["download_limit"] = settings_.download_limit;
   out["sent_bytes"] = sample.sent;
   out["received_bytes"] = sample.received;
   out["folders"] = std::move(folders);

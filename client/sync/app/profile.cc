@@ -90,6 +90,12 @@ Result<> Profile::update(const std::function<Result<>(Settings&)>& change) const
   return {};
 }
 
+Result<std::string> Profile::save_certificate(std::string_view name, std::string pem) const {
+  const std::string file = fmt::format("{}.pem", name);
+  TRY_OK(save_file(config_, file, std::move(pem)));
+  return join_path(config_, file);
+}
+
 Result<FileHandle> Profile::try_lock_daemon() const { return lock_file(state_ + "/daemon.lock", IfLocked::fail); }
 
 Result<FileHandle> Profile::try_lock_state() const { return lock_file(state_ + "/state.lock", IfLocked::fail); }

@@ -27,6 +27,9 @@ class Profile {
   // databases can record a change that frees space.
   void keep_spare_room() const;
 
+  // Beside the settings. Returns the path of the file.
+  Result<std::string> save_certificate(std::string_view name, std::string pem) const;
+
   // A lock is held until its descriptor is closed. Errc::would_block if another process has it.
   Result<FileHandle> try_lock_daemon() const;
   // Whichever process has this lock may open the databases: the daemon, or a command while there is no daemon.

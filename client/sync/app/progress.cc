@@ -11,6 +11,16 @@ std::uint64_t decrease(std::uint64_t from, std::uint64_t to) { return from > to 
 
 }  // namespace
 
+std::uint64_t ProgressMeter::largest_jump() const {
+  std::uint64_t largest = 0;
+  for (std::size_t i = 0; i < window_.size(); ++i) {
+    const Point &from = window_[i], &to = i + 1 < window_.size() ? window_[i + 1] : last_;
+    const std::uint64_t traffic = to.sample.sent - from.sample.sent + to.sample.received - from.sample.received;
+    largest = std::max(largest, decrease(to.done.bytes - from.done.bytes, traffic));
+  }
+  return largest;
+}
+
 Progress ProgressMeter::measure(const Sample& sample) {
   constexpr std::chrono::seconds kWindow(10);
   constexpr std::chrono::milliseconds kSpacing(500);
@@ -41,7 +51,7 @@ Progress ProgressMeter::measure(const Sample& sample) {
     progress.seconds_left = left;
   };
   estimate(sample.remaining.items, rate(first.done.items, last_.done.items));
-  estimate(sample.remaining.bytes, rate(first.done.bytes, last_.done.bytes));
+  estimate(sample.remaining.bytes, rate(first.done.bytes + largest_jump(), last_.done.bytes));
   return progress;
 }
 

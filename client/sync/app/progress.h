@@ -35,6 +35,9 @@ class ProgressMeter {
     QueueSize done;
   };
 
+  // The most bytes that one step has done without traffic. A resumed transfer reports its earlier part so, which is not speed.
+  std::uint64_t largest_jump() const;
+
   Point last_;
   std::deque<Point> window_;
 };

@@ -95,6 +95,13 @@ std::string message_of(const Status& status, State state) {
   return fmt::format("{} {} not synced.", counted(status.unsyncable.count, "item"), status.unsyncable.count == 1 ? "is" : "are");
 }
 
+// Empty unless the user can do something particular about it.
+std::string_view kind_of(const Error& obstacle) {
+  if (obstacle.is(kUntrustedCertificate)) return "certificate";
+  if (obstacle.is("NoSuchDisk") || obstacle.is("NoSuchBucket") || obstacle.is("AccessDenied")) return "no_access";
+  return obstacle.code == Errc::denied ? "signed_out" : "";
+}
+
 json::array warnings_of(const FolderSettings& folder, const Report& report) {
   json::array warnings;
   if (report.status.is_account_read_only) {
@@ -106,18 +113,19 @@ json::array warnings_of(const FolderSettings& folder, const Report& report) {
                     "Copy back those that you want, and delete that folder.",
                     kLeftOutFolder));
   }
-  if (report.status.lacking_room.items > 0) {
-    warnings.emplace_back(fmt::format("Downloads of {} wait, so that {} stay free on the drive. {}",
-                                      format_size(report.status.lacking_room.bytes), format_size(report.drive.reserve()),
-                                      folder.is_on_demand() ? "Free some space, or run: gabion-sync unpin PATH"
-                                                            : "Free some space, or run: gabion-sync exclude SUBFOLDER"));
-  }
   if (report.lost_database) {
     warnings.emplace_back("The database was damaged and has been set aside. Both sides are merged, and nothing is deleted.");
   }
   if (report.polled_folders > 0) {
     warnings.emplace_back(fmt::format("Changes in {} are noticed late. {}", counted(report.polled_folders, "folder"),
                                       kIsWindows ? "The drive does not report them." : "Raise fs.inotify.max_user_watches."));
+  }
+  // This one comes last: the tray replaces it with advice of its own.
+  if (report.status.lacking_room.items > 0) {
+    warnings.emplace_back(fmt::format("Downloads of {} wait, so that {} stay free on the drive. {}",
+                                      format_size(report.status.lacking_room.bytes), format_size(report.drive.reserve()),
+                                      folder.is_on_demand() ? "Free some space, or run: gabion-sync unpin PATH"
+                                                            : "Free some space, or run: gabion-sync exclude SUBFOLDER"));
   }
   return warnings;
 }
@@ -210,6 +218,7 @@ json::object folder_json(const FolderSettings& folder, const Report& report, Sta
   out["message"] = message_of(status, state);
   out["up_to_date"] = is_up_to_date(status, state);
   if (state == State::stopped) out["cause"] = status.obstacle.code == Errc::denied ? "denied" : "unavailable";
+  if (const auto kind = kind_of(status.obstacle); state == State::stopped && !kind.empty()) out["obstacle"] = kind;
   if (status.is_account_read_only) out["account"] = "read-only";
   if (state == State::stopped && status.obstacle.is(kSuspendedAccount)) out["account"] = "suspended";
   out["warnings"] = warnings_of(folder, report);

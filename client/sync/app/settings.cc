@@ -119,6 +119,15 @@ Result<> parse_folders(const toml::node& node, std::vector<FolderSettings>& fold
   return {};
 }
 
+Result<> parse_trusted(const toml::node& node, std::map<std::string, std::string>& trusted) {
+  TRY(const auto tables, tables_of(node, "trusted", {"server", "ca-file"}));
+  for (const toml::table* table : tables) {
+    TRY(const remote::Address address, remote::parse_address(text_in(*table, "server")));
+    trusted[address.origin] = text_in(*table, "ca-file");
+  }
+  return {};
+}
+
 std::string toml_text(std::string_view comment, const toml::table& table) {
   std::ostringstream out;
   out << "# " << comment << "\n\n" << toml::toml_formatter(table, toml::format_flags::allow_unicode_strings) << '\n';
@@ -181,7 +190,7 @@ remote::Server Settings::server(const AccessKey& key) const {
   out.origin = key.origin;
   out.access_key = key.access_key;
   out.secret_key = key.secret_key;
-  out.ca_file = ca_file;
+  out.ca_file = trusted.contains(key.origin) ? trusted.at(key.origin) : ca_file;
   out.proxy = proxy.empty() ? default_proxy.for_origin(key.origin) : proxy;
   return out;
 }
@@ -203,6 +212,8 @@ Result<> parse_settings(std::string_view text, Settings& into) {
     const std::string_view name = member.first.str();
     if (name == "folder") {
       TRY_OK(parse_folders(member.second, into.folders));
+    } else if (name == "trusted") {
+      TRY_OK(parse_trusted(member.second, into.trusted));
     } else if (const auto* number = member.second.as_integer()) {
       TRY_OK(into.set_option(name, std::to_string(number->get())));
     } else if (const auto* value = member.second.as_string()) {
@@ -234,6 +245,9 @@ std::string render_settings(const Settings& settings) {
   for (const std::string_view name : kOptionNames) {
     if (const std::string value = *settings.option(name); !value.empty()) table.insert(name, value);
   }
+  toml::array trusted;
+  for (const auto& [origin, file] : settings.trusted) trusted.push_back(toml::table{{"server", origin}, {"ca-file", file}});
+  if (!trusted.empty()) table.insert("trusted", std::move(trusted));
   toml::array folders;
   for (const FolderSettings& folder : settings.folders) {
     toml::array excluded;

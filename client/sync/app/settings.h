@@ -3,6 +3,7 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -55,7 +56,8 @@ struct Settings {
   std::string proxy;
   SystemProxy default_proxy;  // is not saved
   std::string ca_file;
-  std::string device;  // empty: the host name
+  std::map<std::string, std::string> trusted;  // by origin: the PEM file that replaces ca_file for that server
+  std::string device;                          // empty: the host name
   std::vector<FolderSettings> folders;
   std::vector<AccessKey> keys;
 

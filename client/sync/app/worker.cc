@@ -413,7 +413,9 @@ void Worker::wait_after(const Error& error, Duration delay) {
   surroundings_.wake();
   const TimePoint end = surroundings_.clock.now() + delay;
   while (!is_stopping() && surroundings_.clock.now() < end) {
-    for (const Task& task : take_tasks()) task.reply(error);
+    const std::vector<Task> tasks = take_tasks();
+    for (const Task& task : tasks) task.reply(error);
+    if (!tasks.empty()) return;  // the user is at work, and may have removed the cause
     member_.publish({.checked_at = surroundings_.clock.now()});
     waker_.wait(end - surroundings_.clock.now());
   }

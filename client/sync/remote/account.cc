@@ -164,6 +164,12 @@ Result<DiskEntry> Account::find(const std::string& disk, const std::string& path
   return for_command(read_entry(document));
 }
 
+Result<std::vector<DiskEntry>> Account::subfolders(const std::string& disk, const std::string& path) {
+  Request request("GET", api_path(disk, "children"), Access::read);
+  request.query["path"] = path;
+  return parts_->collect(std::move(request), "entries", [](const DiskEntry& entry) { return entry.node.kind == Kind::folder; });
+}
+
 Result<DiskEntry> Account::find_node(const std::string& disk, const std::string& id) {
   Request request("GET", api_path(disk, "node"), Access::read);
   request.query["node"] = id_text(id);

@@ -104,6 +104,8 @@ class Account {
   Result<DiskEntry> find_node(const std::string& disk, const std::string& id);
   // The bytes of the current files at or below the path. The server counts them, which takes a while in a large folder.
   Result<std::uint64_t> size_of(const std::string& disk, const std::string& path);
+  // The folders directly in one.
+  Result<std::vector<DiskEntry>> subfolders(const std::string& disk, const std::string& path);
   // One short attempt.
   Result<FeedPage> changes(const std::string& disk, const std::string& cursor);
   // Whether the cursor has seen changes that a restore has left out.

@@ -7,6 +7,7 @@
 #include <array>
 #include <optional>
 
+#include "client/sync/feed.h"
 #include "client/sync/remote/windows/transport.h"
 #include "common/check.h"
 #include "common/encoding.h"
@@ -32,11 +33,14 @@ Failure explain_transport(const Server& server, CURLcode code, std::string_view 
     case CURLE_COULDNT_CONNECT:
       return transient(
           fmt::format("{} cannot be reached. Check the network, the port and that the server runs. ({})", origin, said));
-    case CURLE_PEER_FAILED_VERIFICATION:
-      return {Errc::unavailable, fmt::format("The certificate of {} is not trusted. If a private CA issued it, give the CA's "
-                                             "file with \"gabion-sync config ca-file\". "
-                                             "If this network has a sign-in page, open it in a browser. ({})",
-                                             origin, said)};
+    case CURLE_PEER_FAILED_VERIFICATION: {
+      Failure failure(Errc::unavailable, fmt::format("The certificate of {} is not trusted. If a private CA issued it, run "
+                                                     "\"gabion-sync trust {}\", or give the CA's file with \"gabion-sync config "
+                                                     "ca-file\". If this network has a sign-in page, open it in a browser. ({})",
+                                                     origin, origin, said));
+      failure.reason = kUntrustedCertificate;
+      return failure;
+    }
     case CURLE_SSL_CACERT_BADFILE:
       return {Errc::unavailable, fmt::format("The CA file cannot be read or has no PEM certificate. "
                                              "Choose one with: gabion-sync config ca-file FILE ({})",
@@ -175,6 +179,28 @@ struct Connection::Exchange {
     return explain_transport(connection.server_, code, detail.data());
   }
 
+  Outcome<std::vector<PeerCertificate>> read_chain() {
+    set_route();
+    curl_easy_setopt(easy, CURLOPT_CONNECT_ONLY, 1L);
+    curl_easy_setopt(easy, CURLOPT_CERTINFO, 1L);
+    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 0L);
+    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 0L);
+    curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, static_cast<curl_prereq_callback>(nullptr));
+    TRY_OK(run());
+    const curl_certinfo* sent_chain = nullptr;
+    curl_easy_getinfo(easy, CURLINFO_CERTINFO, &sent_chain);
+    std::vector<PeerCertificate> chain(sent_chain != nullptr ? static_cast<std::size_t>(sent_chain->num_of_certs) : 0);
+    for (std::size_t i = 0; i < chain.size(); ++i) {
+      for (const curl_slist* field = sent_chain->certinfo[i]; field != nullptr; field = field->next) {
+        const std::string_view text = field->data, value = text.substr(text.find(':') + 1);
+        if (text.starts_with("Subject:")) chain[i].subject = value;
+        if (text.starts_with("Issuer:")) chain[i].issuer = value;
+        if (text.starts_with("Cert:")) chain[i].pem = value;
+      }
+    }
+    return chain;
+  }
+
   std::string header(const char* name) const {
     curl_header* found = nullptr;
     return curl_easy_header(easy, name, 0, CURLH_HEADER, -1, &found) == CURLHE_OK ? found->value : "";
@@ -276,13 +302,25 @@ Connection::Connection(const Server& server, Traffic& traffic, const Clock& cloc
 
 Connection::~Connection() = default;
 
+Outcome<> Connection::make_handles() {
+  if (handles_) return {};
+  auto handles = std::make_unique<Handles>();
+  if (!handles->multi || !handles->easy) return transient("There is not enough memory for a connection.");
+  const std::lock_guard lock(mutex_);
+  handles_ = std::move(handles);
+  return {};
+}
+
+Outcome<std::vector<PeerCertificate>> Connection::fetch_unverified_chain() {
+  close();
+  TRY_OK(make_handles());
+  auto chain = Exchange{*this, Request("GET", "/", Access::none)}.read_chain();
+  close();
+  return chain;
+}
+
 Outcome<Response> Connection::perform(const Request& request, std::string_view head) {
-  if (!handles_) {
-    auto handles = std::make_unique<Handles>();
-    if (!handles->multi || !handles->easy) return transient("There is not enough memory for a connection.");
-    const std::lock_guard lock(mutex_);
-    handles_ = std::move(handles);
-  }
+  TRY_OK(make_handles());
   Exchange exchange{*this, request};
   exchange.set_route();
   exchange.set_message(head);

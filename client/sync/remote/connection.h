@@ -1,5 +1,5 @@
-// Connection sends one HTTP request at a time with libcurl, and keeps the socket between them. It always verifies certificates
-// and never follows redirections. It belongs to one thread; only interrupt() and resume() may be called from others.
+// Connection sends one HTTP request at a time with libcurl, and keeps the socket between them. A request always verifies the
+// certificate, and never follows redirections. It belongs to one thread; only interrupt() and resume() may be called from others.
 #pragma once
 
 #include <atomic>
@@ -10,6 +10,7 @@
 #include <memory>
 #include <mutex>
 #include <string>
+#include <vector>
 
 #include "client/sync/remote/body.h"
 #include "client/sync/remote/failure.h"
@@ -52,6 +53,12 @@ struct Request {
   std::string query_text() const;  // in the canonical form of SigV4
 };
 
+struct PeerCertificate {
+  std::string subject;
+  std::string issuer;
+  std::string pem;
+};
+
 class Connection {
  public:
   // These must outlive it.
@@ -60,6 +67,8 @@ class Connection {
 
   // `head` has all header lines, each ending in CRLF. A response is no failure, whatever its status.
   Outcome<Response> perform(const Request& request, std::string_view head);
+  // What the server presents in a TLS handshake. No request is sent, and the socket is not kept.
+  Outcome<std::vector<PeerCertificate>> fetch_unverified_chain();
   // Frees the socket and the buffers until the next request.
   void close();
 
@@ -72,6 +81,8 @@ class Connection {
  private:
   struct Handles;
   struct Exchange;
+
+  Outcome<> make_handles();
 
   const Server& server_;
   Traffic& traffic_;

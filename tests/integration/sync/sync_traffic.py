@@ -9,6 +9,7 @@ import time
 from disk_api import DiskApi
 from disk_tenant import succeeds
 from outcome import check, check_equal, need, wait_until
+from private_ca import issue_certificate
 from relay import Relay
 from s3 import S3, unverified_tls
 from server import ROOT, Server
@@ -156,8 +157,25 @@ def private_ca(scene):
         check("certificate" in laptop.sync(code=9), "another authority")
 
 
+def trust_by_fingerprint(scene):
+    laptop = scene.bare_computer("laptop")
+    fingerprint = issue_certificate(scene.directory, "DNS:localhost")
+    tls = ["--tls-certificate", str(scene.directory / "chain.pem"), "--tls-key", str(scene.directory / "key.pem")]
+    with Server(scene.directory / "tls", drives=1, arguments=tls) as server:
+        DiskApi(S3("127.0.0.1", server.port, ROOT, tls=unverified_tls())).create("secure")
+        origin = f"https://localhost:{server.port}"
+        laptop.says(f"SHA-256 {fingerprint}", "trust", origin)
+        laptop.says("another fingerprint", "trust", origin, "--fingerprint", fingerprint[:-3], code=3)
+        laptop.says("another host name", "trust", f"127.0.0.1:{server.port}", "--fingerprint", fingerprint, code=9)
+        check("gabion-sync trust" in laptop.add(f"{origin}/secure", ROOT, code=9), "the advice for an unknown authority")
+        laptop.run("trust", origin, "--fingerprint", fingerprint.replace(":", "").lower())
+        laptop.add(f"{origin}/secure", ROOT)
+        laptop.sync()
+        laptop.says("SHA-256", "trust", f"https://localhost:{Relay(server.port).port}")  # the trust is for one server
+
+
 CASES = [small_files_go_in_batches, instant_and_delta_uploads, transfers_resume_after_a_kill, bandwidth_limits, http_proxy,
-         private_ca]
+         private_ca, trust_by_fingerprint]
 
 
 if __name__ == "__main__":

@@ -99,6 +99,14 @@ TEST_CASE("the time left follows the recent speed") {
   CHECK(meter.measure({at(51), {200, 0}, 0, 0}).seconds_left == 2);
 }
 
+TEST_CASE("the part that a transfer had done before a pause does not shorten the time left") {
+  ProgressMeter meter;
+  const auto at = [](int seconds) { return TimePoint(std::chrono::seconds(seconds)); };
+  meter.measure({at(0), {1, 100'000}, 0, 0});
+  meter.measure({at(1), {1, 9'900}, 0, 100});
+  CHECK(meter.measure({at(2), {1, 9'800}, 0, 200}).seconds_left == 98);
+}
+
 TEST_CASE("the status says what a folder waits for, and shows each item once") {
   Report report;
   Status& status = report.status;

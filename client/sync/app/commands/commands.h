@@ -18,6 +18,7 @@ struct Arguments {
   std::string url;
   std::string path;
   std::vector<std::string> paths;
+  std::vector<std::string> included;
   std::string user;
   std::string tenant;
   std::string name;
@@ -43,10 +44,15 @@ using Command = Result<Exit>(const Profile& profile, const Arguments& arguments)
 Command log_in, log_out, list_disks;
 // setup.cc
 Command add_folder, remove_folder, pause_folders, resume_folders, exclude_paths, include_paths, configure;
+Command select_paths;
+// subfolders.cc
+Command list_subfolders;
+// trust.cc
+Command trust_server;
 // on_demand.cc
 Command pin_paths, unpin_paths, free_paths;
 // run.cc
-Command run_sync;
+Command run_sync, retry_now;
 // inspect.cc
 Command show_status, show_conflicts, explain_path, approve_deletes, reject_deletes;
 // versions.cc

@@ -119,6 +119,12 @@ class CommandLine {
     CLI::App& disks = add("disks", list_disks, "List your disks");
     disks.add_option("URL", arguments_.url, "The server, if there are several");
     add_json_flag(disks);
+    CLI::App& trust = add("trust", trust_server, "Show the fingerprint of a server's private CA, or trust it for that server");
+    trust.add_option("URL", arguments_.url, "The server's S3 address")->required();
+    trust.add_option_function<std::string>(
+        "--fingerprint", [this](const std::string& digits) { arguments_.value = digits; },
+        "Trust the certificate if it has this SHA-256 fingerprint");
+    add_json_flag(trust);
   }
 
   void add_folder_commands() {
@@ -153,6 +159,7 @@ class CommandLine {
     add_json_flag(add("status", show_status, "Show the state of each folder"));
     add_for_folders("pause", pause_folders, "Stop syncing until `resume`");
     add_for_folders("resume", resume_folders, "Continue after `pause`");
+    add("retry", retry_now, "Try again now what has failed or waits for the server");
     add_json_flag(add("conflicts", show_conflicts, "List conflict copies"));
     add_for_folders("approve-deletes", approve_deletes, "Carry out a mass deletion that is held");
     add_for_folders("reject-deletes", reject_deletes, "Get the files of a held mass deletion back");
@@ -166,6 +173,14 @@ class CommandLine {
     add_for_path("why", explain_path, "Explain the state of a file");
     add_for_paths("exclude", exclude_paths, "Keep paths only on the server");
     add_for_paths("include", include_paths, "Sync excluded or withheld paths again");
+    CLI::App& subfolders = add("subfolders", list_subfolders, "List subfolders with their sizes");
+    subfolders.add_option("DIR", arguments_.path, "A synced folder, or URL/DISK")->required();
+    add_json_flag(subfolders);
+    CLI::App& select = add("select", select_paths, "Include some paths of a folder and exclude others, in one step");
+    select.add_option("DIR", arguments_.path, "A synced folder")->required();
+    select.add_option("--include", arguments_.included, "An excluded path in it; may be repeated")->allow_extra_args(false);
+    select.add_option("--exclude", arguments_.paths, "A path in it to leave on the server; may be repeated")
+        ->allow_extra_args(false);
     add_for_paths("pin", pin_paths, "Keep paths of an on-demand folder on this computer");
     add_for_paths("unpin", unpin_paths, "Let pinned paths be evicted when the cache is full");
     add_for_paths("free", free_paths, "Unpin paths, and evict them now");

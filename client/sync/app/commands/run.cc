@@ -1,4 +1,4 @@
-// run: the daemon, which with --once ends as soon as every folder is at rest.
+// run: the daemon, which with --once ends as soon as every folder is at rest. retry: ends its waits.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -108,6 +108,14 @@ Result<Exit> serve(const Profile& profile, bool once, const Waker& waker, Native
 }
 
 }  // namespace
+
+Result<Exit> retry_now(const Profile& profile, const Arguments& /*arguments*/) {
+  const std::optional<Response> response = ask_daemon(profile, {Request::Command::refresh});
+  if (!response) return Error(Errc::unavailable, "gabion-sync is not running. To sync, run: gabion-sync run");
+  TRY_OK(*response);
+  print_line("Trying again. \"gabion-sync status\" shows the outcome.");
+  return Exit::done;
+}
 
 Result<Exit> run_sync(const Profile& profile, const Arguments& arguments) {
   const auto daemon_lock = profile.try_lock_daemon();

@@ -1,4 +1,4 @@
-// The commands that change the settings: add, remove, pause, resume, exclude, include and config.
+// The commands that change the settings: add, remove, pause, resume, exclude, include, select and config.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -460,6 +460,31 @@ Result<Exit> exclude_paths(const Profile& profile, const Arguments& arguments) {
 
 Result<Exit> include_paths(const Profile& profile, const Arguments& arguments) {
   return change_exclusions(profile, arguments, false);
+}
+
+// One change, so that nothing is downloaded between an inclusion and the exclusion of a part of it.
+Result<Exit> select_paths(const Profile& profile, const Arguments& arguments) {
+  std::vector<std::string> excluded;
+  TRY_OK(change_settings(profile, [&](Settings& settings) -> Result<> {
+    TRY(const FolderPath found, find_path(settings, arguments.path));
+    if (!found.path.empty()) return Error(Errc::invalid, fmt::format("{} is not a synced folder.", arguments.path));
+    FolderSettings& folder = settings.folders[found.folder];
+    for (const std::string& typed : arguments.included) {
+      TRY(const std::string path, parse_relative_path(disk_spelling(typed)));
+      TRY_OK(remove_exclusion(folder, path));
+    }
+    for (const std::string& typed : arguments.paths) {
+      TRY(const std::string path, parse_relative_path(disk_spelling(typed)));
+      TRY(const remote::Server server, settings.server(folder));
+      if (std::ranges::count(folder.excluded, path) == 0) TRY_OK(check_exists(server, folder, path));
+      TRY_OK(add_exclusion(folder, path));
+    }
+    excluded = folder.excluded;
+    return {};
+  }));
+  print_line(excluded.empty() ? "Nothing is excluded." : fmt::format("Excluded: {}", fmt::join(excluded, ", ")));
+  mention_next_run(profile);
+  return Exit::done;
 }
 
 Result<Exit> configure(const Profile& profile, const Arguments& arguments) {
