@@ -51,7 +51,8 @@ target_link_libraries(gabion-sync PRIVATE platform curl sqlite)
 
 set(tray client/sync/tray)
 add_executable(gabion-sync-tray WIN32 ${gabion_root}/${tray}/windows/resources.rc)
-add_unit(gabion-sync-tray tray ${tray}/answers.cc ${tray}/concerns.cc ${tray}/summary.cc ${tray}/windows/*.cc)
+add_unit(gabion-sync-tray tray ${tray}/answers.cc ${tray}/concerns.cc ${tray}/forms.cc ${tray}/selection.cc ${tray}/summary.cc
+  ${tray}/windows/*.cc)
 target_link_libraries(gabion-sync-tray PRIVATE platform comctl32)
 
 file(GLOB pictures CONFIGURE_DEPENDS ${gabion_root}/${tray}/icons/*.svg)

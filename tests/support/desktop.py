@@ -38,6 +38,12 @@ from gi.repository import Gdk, GdkX11
 window = GdkX11.X11Window.foreign_new_for_display(Gdk.Display.get_default(), int(sys.argv[1]))
 Gdk.pixbuf_get_from_window(window, 0, 0, window.get_width(), window.get_height()).savev(sys.argv[2], "png", [], [])
 """
+PRINT_CLIPBOARD = """
+import gi
+gi.require_versions({"Gdk": "3.0", "Gtk": "3.0"})
+from gi.repository import Gdk, Gtk
+print(Gtk.Clipboard.get(Gdk.SELECTION_CLIPBOARD).wait_for_text() or "", end="")
+"""
 
 
 def end_group(process):
@@ -144,6 +150,12 @@ class Desktop:
     def fill(self, access_key, text):
         self.press(f"alt+{access_key}", "ctrl+a", "BackSpace")
         self.xdotool("type", "--delay", "1", "--", text)
+
+    def copy_text(self):
+        """That of the focused entry, or what was copied before."""
+        self.press("ctrl+a", "ctrl+c")
+        return subprocess.run([sys.executable, "-c", PRINT_CLIPBOARD], env=self.environment, stdout=subprocess.PIPE, check=True,
+                              timeout=SECONDS).stdout.decode()
 
     def screenshot(self, title, name):
         if folder := os.environ.get("GABION_TRAY_SCREENSHOTS"):

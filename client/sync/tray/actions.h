@@ -5,6 +5,8 @@
 
 namespace gabion::sync::tray {
 
+class Forms;
+
 // In the order of the tabs.
 enum class Tab { recent, conflicts, problems, withheld, deletions };
 
@@ -18,6 +20,7 @@ class TrayActions {
   virtual void approve_deletions(const std::string& folder) = 0;
   virtual void reject_deletions(const std::string& folder) = 0;
   virtual void upload_withheld(const std::string& path) = 0;
+  virtual Forms& forms() = 0;
   virtual void quit() = 0;
 };
 

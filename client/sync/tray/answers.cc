@@ -48,16 +48,31 @@ FileNotes notes_in(const Json& folder, std::string_view name) {
   return notes;
 }
 
+Obstacle obstacle_in(const Json& folder) {
+  const std::string name = text_in(folder, "obstacle");
+  if (name == "signed_out") return Obstacle::signed_out;
+  if (name == "no_access") return Obstacle::no_access;
+  return name == "certificate" ? Obstacle::certificate : Obstacle::none;
+}
+
 FolderState folder_from(const Json& json) {
   FolderState folder;
   folder.path = text_in(json, "path");
   folder.url = text_in(json, "url");
+  folder.label = text_in(json, "label");
+  if (folder.label.empty()) folder.label = folder.url;
+  folder.user = text_in(json, "user");
+  folder.obstacle = obstacle_in(json);
+  folder.missing_bytes = number_in(field(json, "drive_full"), "needed_bytes");
+  folder.is_up_to_date = field(json, "up_to_date") != Json(false);
   folder.state = text_in(json, "state");
   folder.message = text_in(json, "message");
   folder.account = text_in(json, "account");
   for (const Json& warning : list_in(json, "warnings")) {
     if (warning.is_string()) folder.warnings.emplace_back(warning.get_string().subview());
   }
+  // The last one is then about the full drive, and names a command.
+  if (folder.state == "failed" && folder.missing_bytes > 0 && !folder.warnings.empty()) folder.warnings.pop_back();
   folder.is_on_demand = field(json, "on_demand").is_object();
   folder.held_on_server = notes_in(json, "held_on_server");
   folder.held_locally = notes_in(json, "held_locally");
@@ -91,6 +106,8 @@ SyncState parse_status(std::string_view json) {
   state.remaining_items = number_in(progress, "remaining_items");
   state.bytes_per_second = number_in(progress, "upload_rate") + number_in(progress, "download_rate");
   state.seconds_left = number_in(progress, "seconds_left");
+  state.upload_limit = number_in(status, "upload_limit");
+  state.download_limit = number_in(status, "download_limit");
   for (const Json& folder : list_in(status, "folders")) state.folders.push_back(folder_from(folder));
   return state;
 }
@@ -99,11 +116,35 @@ std::vector<DiskChoice> parse_disks(std::string_view json) {
   const Json answer = parse_or_null(json);
   std::vector<DiskChoice> disks;
   for (const Json& disk : list_in(answer, "disks")) {
+    if (text_in(disk, "kind") == "file") continue;
     disks.push_back(
-        {text_in(disk, "name"), text_in(disk, "url"), field(disk, "home") == Json(true), text_in(disk, "role") == "reader"});
+        {text_in(disk, "label"), text_in(disk, "url"), field(disk, "home") == Json(true), text_in(disk, "role") == "reader"});
   }
-  std::ranges::sort(disks, {}, [](const DiskChoice& disk) { return std::pair(!disk.is_home, disk.name); });
+  std::ranges::sort(disks, {}, [](const DiskChoice& disk) { return std::pair(!disk.is_home, disk.label); });
   return disks;
+}
+
+Fit parse_fit(std::string_view json) {
+  const Json answer = parse_or_null(json);
+  const std::uint64_t free = number_in(answer, "free_bytes");
+  return {field(answer, "fits") != Json(false), number_in(answer, "needed_bytes"),
+          free - std::min(free, number_in(answer, "reserve_bytes"))};
+}
+
+Selection parse_subfolders(std::string_view json) {
+  const Json answer = parse_or_null(json);
+  Selection selection;
+  selection.total_bytes = number_in(answer, "bytes");
+  for (const Json& folder : list_in(answer, "subfolders")) {
+    const bool is_selected = field(folder, "excluded") != Json(true);
+    selection.subfolders.push_back({text_in(folder, "path"), number_in(folder, "bytes"), is_selected, is_selected});
+  }
+  return selection;
+}
+
+UntrustedCertificate parse_certificate(std::string_view json) {
+  const Json answer = parse_or_null(json);
+  return {text_in(answer, "server"), text_in(answer, "subject"), text_in(answer, "fingerprint")};
 }
 
 }  // namespace gabion::sync::tray

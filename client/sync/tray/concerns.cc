@@ -49,7 +49,11 @@ std::map<std::string, Concern> concerns_in(const SyncState& state) {
                                         tr("Both versions were kept.", "两个版本均已保留。"), Tab::conflicts, 0,
                                         folder.conflicts.count};
     }
-    if (folder.failures.count > 0) {
+    if (folder.missing_bytes > 0) {
+      concerns["full " + folder.path] = {
+          tr("There is no more room for {}", "{} 的空间不足", name),
+          tr("Open Gabion Sync to choose fewer subfolders.", "打开 Gabion 同步，减少所选的子文件夹。"), Tab::problems};
+    } else if (folder.failures.count > 0) {
       concerns["failures " + folder.path] = {tr("Some files of {} cannot be synced", "{} 中部分文件无法同步", name), details,
                                              Tab::problems, kOutagePatienceUs};
     }
@@ -59,6 +63,9 @@ std::map<std::string, Concern> concerns_in(const SyncState& state) {
           tr("Your work stays on this computer and is uploaded later. Contact the operator of the service.",
              "您的更改会保留在本机，稍后上传。请联系服务的运维人员。"),
           Tab::problems};
+    } else if (folder.obstacle == Obstacle::no_access) {
+      concerns["no access " + folder.path] = {tr("You no longer have access to {}", "您已无法访问 {}", one_line(folder.label)),
+                                              tr("Its folder is not synced any more.", "对应的文件夹不再同步。")};
     } else if (folder.state == "stopped") {
       concerns["stopped " + folder.path] = {tr("The sync of {} has stopped", "{} 的同步已中断", name), details, Tab::recent,
                                             kOutagePatienceUs};

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "client/sync/tray/forms.h"
 #include "client/sync/tray/texts.h"
 
 namespace gabion::sync::tray {
@@ -34,7 +35,8 @@ void update_item(GtkWidget* item, const std::string& label, bool is_visible) {
   gtk_widget_set_visible(item, is_visible);
 }
 
-void update_submenu(GtkWidget* item, std::vector<ListRow> rows, std::vector<ListRow>& shown) {
+void update_submenu(GtkWidget* item, std::vector<ListRow> rows, std::vector<ListRow>& shown,
+                    const std::function<void(std::string)>& chosen = open_folder) {
   gtk_widget_set_visible(item, !rows.empty());
   for (ListRow& row : rows) row.detail.clear();
   if (rows == shown) return;
@@ -45,7 +47,7 @@ void update_submenu(GtkWidget* item, std::vector<ListRow> rows, std::vector<List
     const bool is_long = g_utf8_strlen(title, -1) > kMenuCharactersMax;
     const std::string label =
         is_long ? std::string(title, std::size_t(g_utf8_offset_to_pointer(title, kMenuCharactersMax) - title)) + "…" : row.title;
-    append_item(menu, label, [folder = row.folder] { open_folder(folder); });
+    append_item(menu, label, [chosen, folder = row.folder] { chosen(folder); });
   }
   shown = std::move(rows);
 }
@@ -61,17 +63,20 @@ AppIndicator* new_indicator() {
 }  // namespace
 
 Indicator::Indicator(TrayActions& actions, const std::string& icons, const std::function<void(Keeping)>& change_keeping)
-    : indicator_(new_indicator()) {
+    : actions_(actions), indicator_(new_indicator()) {
   const auto showing = [&actions](Tab tab) { return [&actions, tab] { actions.show_status(tab); }; };
   headline_ = append_item(menu_, "");
   progress_ = append_item(menu_, "");
   for (GtkWidget* item : {headline_, progress_}) gtk_widget_set_sensitive(item, FALSE);
+  sign_in_ = append_item(menu_, tr("Sign in again…", "重新登录…"), [&actions] { actions.forms().sign_in_again(); });
+  retry_ = append_item(menu_, tr("Retry now", "立即重试"), [&actions] { actions.forms().retry(); });
   deletions_ = append_item(menu_, "", showing(Tab::deletions));
   withheld_ = append_item(menu_, "", showing(Tab::withheld));
   conflicts_ = append_item(menu_, "", showing(Tab::conflicts));
   problems_ = append_item(menu_, "", showing(Tab::problems));
   append_item(menu_, gtk_separator_menu_item_new());
   folders_ = append_submenu(menu_, tr("Open folder", "打开文件夹"));
+  manage_ = append_submenu(menu_, tr("Manage folder", "管理文件夹"));
   recent_ = append_submenu(menu_, tr("Recent files", "最近的文件"));
   on_demand_ = append_submenu(menu_, tr("Files on demand", "按需文件"));
   for (const Keeping how : {Keeping::pin, Keeping::unpin, Keeping::free}) {
@@ -81,6 +86,7 @@ Indicator::Indicator(TrayActions& actions, const std::string& icons, const std::
   GtkWidget* status = append_item(menu_, tr("Show status", "显示状态"), showing(Tab::recent));
   toggle_ = append_item(menu_, "", [&actions] { actions.toggle(); });
   append_item(menu_, tr("Add a folder…", "添加文件夹…"), [&actions] { actions.show_setup(); });
+  append_item(menu_, tr("Limit bandwidth…", "限制带宽…"), [&actions] { actions.forms().limit_bandwidth(); });
   append_item(menu_, gtk_separator_menu_item_new());
   append_item(menu_, tr("Quit (sync continues)", "退出（同步继续运行）"), [&actions] { actions.quit(); });
 
@@ -105,7 +111,10 @@ void Indicator::show(const SyncState& state) {
   update_item(problems_, tr("Not synced ({})", "未同步 ({})", problems), problems > 0);
   update_item(toggle_, label_of(toggle_of(state)), !state.folders.empty());
   gtk_widget_set_visible(on_demand_, std::ranges::any_of(state.folders, &FolderState::is_on_demand));
+  gtk_widget_set_visible(sign_in_, is_signed_out(state));
+  gtk_widget_set_visible(retry_, can_retry(state));
   update_submenu(folders_, folder_rows(state), folder_rows_);
+  update_submenu(manage_, folder_rows(state), manage_rows_, [this](const std::string& path) { actions_.forms().manage(path); });
   std::vector<ListRow> recent = recent_rows(state);
   if (recent.size() > kRecentInMenu) recent.resize(kRecentInMenu);
   update_submenu(recent_, std::move(recent), recent_rows_);

@@ -20,6 +20,7 @@ class Indicator {
   void show(const SyncState& state);
 
  private:
+  TrayActions& actions_;
   // Items are changed in place, as a menu that is made again closes under the user's pointer.
   AppIndicator* indicator_;
   GtkWidget* menu_ = gtk_menu_new();
@@ -29,11 +30,15 @@ class Indicator {
   GtkWidget* withheld_;
   GtkWidget* conflicts_;
   GtkWidget* problems_;
+  GtkWidget* sign_in_;
+  GtkWidget* retry_;
   GtkWidget* folders_;
+  GtkWidget* manage_;
   GtkWidget* recent_;
   GtkWidget* on_demand_;
   GtkWidget* toggle_;
   std::vector<ListRow> folder_rows_;
+  std::vector<ListRow> manage_rows_;
   std::vector<ListRow> recent_rows_;
 };
 

@@ -1,6 +1,5 @@
 #include "client/sync/tray/setup_window.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "client/sync/tray/summary.h"
@@ -54,8 +53,8 @@ std::string absolute_path(std::string typed) {
 
 }  // namespace
 
-SetupWindow::SetupWindow(std::function<void()> added)
-    : added_(std::move(added)), window_(make_window(tr("Set up Gabion Sync", "设置 Gabion 同步"), 520, -1)) {
+SetupWindow::SetupWindow(Forms& forms, std::function<void()> added)
+    : forms_(forms), added_(std::move(added)), window_(make_window(tr("Set up Gabion Sync", "设置 Gabion 同步"), 520, -1)) {
   sign_in_page_ = make_sign_in_page();
   folder_page_ = make_folder_page();
   gtk_container_add(GTK_CONTAINER(pages_), sign_in_page_);
@@ -117,8 +116,7 @@ void SetupWindow::present(const SyncState& state) {
   gtk_window_present(GTK_WINDOW(window_));
 }
 
-void SetupWindow::submit(std::vector<std::string> arguments, const std::string& input,
-                         std::function<void(const std::string&)> done) {
+void SetupWindow::submit(std::vector<std::string> arguments, const std::string& input, TakeText done, TakeText failed) {
   const auto set_busy = [this](bool is_busy) {
     for (GtkWidget* widget : {pages_, back_, next_}) gtk_widget_set_sensitive(widget, !is_busy);
     g_object_set(spinner_, "active", static_cast<gboolean>(is_busy), nullptr);
@@ -126,12 +124,14 @@ void SetupWindow::submit(std::vector<std::string> arguments, const std::string& 
   GtkWidget* focus = gtk_window_get_focus(GTK_WINDOW(window_));
   set_busy(true);
   set_or_hide(error_, "");
-  run_client(std::move(arguments), input, [this, set_busy, focus, done = std::move(done)](const CommandResult& result) {
-    set_busy(false);
-    if (focus != nullptr) gtk_widget_grab_focus(focus);
-    set_or_hide(error_, one_line(result.error));
-    if (result.error.empty()) done(result.output);
-  });
+  run_client(std::move(arguments), input,
+             [this, set_busy, focus, done = std::move(done), failed = std::move(failed)](const CommandResult& result) {
+               set_busy(false);
+               if (focus != nullptr) gtk_widget_grab_focus(focus);
+               if (failed && !result.error.empty()) return failed(result.error);
+               set_or_hide(error_, one_line(result.error));
+               if (result.error.empty()) done(result.output);
+             });
 }
 
 void SetupWindow::sign_in() {
@@ -145,9 +145,12 @@ void SetupWindow::sign_in() {
   arguments.insert(arguments.end(), {"--", typed_in(server_)});
   std::string password = gtk_entry_get_text(GTK_ENTRY(password_));
   std::erase_if(password, [](char c) { return c == '\n' || c == '\r'; });  // pasted with it
-  submit(std::move(arguments), password + "\n" + typed_in(code_) + "\n", [this](const std::string& json) {
+  const auto signed_in = [this](const std::string& json) {
     for (GtkWidget* secret : {password_, code_}) gtk_entry_set_text(GTK_ENTRY(secret), "");
     offer_disks(json);
+  };
+  submit(std::move(arguments), password + "\n" + typed_in(code_) + "\n", signed_in, [this](const std::string& error) {
+    forms_.offer_trust(typed_in(server_), [this] { sign_in(); }, [this, error] { set_or_hide(error_, one_line(error)); });
   });
 }
 
@@ -166,10 +169,9 @@ void SetupWindow::suggest_folder() {
   const int chosen = gtk_combo_box_get_active(GTK_COMBO_BOX(disk_));
   const std::string typed = typed_in(folder_);
   if (chosen < 0 || (!typed.empty() && typed != suggestion_)) return;
-  // Never the disk's name alone, which could be that of a folder that the user does not mean to upload.
-  std::string name = one_line(disks_.at(static_cast<std::size_t>(chosen)).name);
-  std::ranges::replace(name, '/', '-');
-  suggestion_ = is_first_folder_ && chosen == 0 ? "~/Gabion" : "~/Gabion-" + name;
+  const auto exists = [](const std::string& name) { return g_file_test(absolute_path(name).c_str(), G_FILE_TEST_EXISTS) != 0; };
+  const DiskChoice& disk = disks_.at(static_cast<std::size_t>(chosen));
+  suggestion_ = "~/" + (is_first_folder_ && chosen == 0 ? "Gabion" : folder_name_for(disk, exists));
   gtk_entry_set_text(GTK_ENTRY(folder_), suggestion_.c_str());
 }
 
@@ -190,13 +192,18 @@ void SetupWindow::add_folder() {
                                   "此账户没有网盘。请在网页中创建，或联系管理员。"));
   }
   if (typed_in(folder_).empty()) return set_or_hide(error_, tr("Choose a folder.", "请选择文件夹。"));
-  std::vector<std::string> arguments{"add", "--", absolute_path(typed_in(folder_)),
-                                     disks_.at(static_cast<std::size_t>(chosen)).url};
-  if (gtk_toggle_button_get_active(GTK_TOGGLE_BUTTON(on_demand_))) arguments.insert(arguments.begin() + 1, "--on-demand");
-  submit(std::move(arguments), "", [this](const auto&) {
-    gtk_widget_hide(window_);
-    added_();
-  });
+  const DiskChoice disk = disks_.at(static_cast<std::size_t>(chosen));
+  const std::string path = absolute_path(typed_in(folder_));
+  const auto add = [this, disk, path](Forms::Words arguments) {
+    arguments.insert(arguments.begin(), {"add", path, disk.url});
+    submit(std::move(arguments), "", [this](const auto&) {
+      gtk_widget_hide(window_);
+      added_();
+    });
+  };
+  if (gtk_toggle_button_get_active(GTK_TOGGLE_BUTTON(on_demand_))) return add({"--on-demand"});
+  const auto measured = [this, disk, add](const std::string& json) { forms_.make_fit(disk, parse_fit(json), add); };
+  submit({"add", "--dry-run", "--json", "--", path, disk.url}, "", measured, [add](const auto&) { add({}); });
 }
 
 }  // namespace gabion::sync::tray

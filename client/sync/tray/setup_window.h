@@ -5,30 +5,32 @@
 #include <vector>
 
 #include "client/sync/tray/answers.h"
-#include "client/sync/tray/commands.h"
+#include "client/sync/tray/forms.h"
 #include "client/sync/tray/widgets.h"
 
 namespace gabion::sync::tray {
 
 class SetupWindow {
  public:
-  explicit SetupWindow(std::function<void()> added);
+  SetupWindow(Forms& forms, std::function<void()> added);
 
   // Starts at the choice of the disk if the computer is signed in.
   void present(const SyncState& state);
 
  private:
+  using TakeText = std::function<void(const std::string&)>;
   GtkWidget* make_sign_in_page();
   GtkWidget* make_folder_page();
   void show_page(GtkWidget* page, GtkWidget* focus);
-  // Runs a command while the form is disabled, and shows its error or passes on its output.
-  void submit(std::vector<std::string> arguments, const std::string& input, std::function<void(const std::string&)> done);
+  // Runs a command while the form is disabled, and shows its error or passes on its output. `failed` takes the error instead.
+  void submit(std::vector<std::string> arguments, const std::string& input, TakeText done, TakeText failed = nullptr);
   void sign_in();
   void offer_disks(const std::string& json);
   void suggest_folder();
   void browse();
   void add_folder();
 
+  Forms& forms_;
   std::function<void()> added_;
   std::vector<DiskChoice> disks_;
   bool is_first_folder_ = true;

@@ -3,25 +3,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "client/sync/tray/forms.h"
 #include "client/sync/tray/texts.h"
 
 namespace gabion::sync::tray {
 namespace {
 
-constexpr int kFolderAreaHeightMax = 190;
+constexpr int kFolderAreaHeightMax = 220;
 constexpr gint64 kDoubleClickUs = 500'000;
-
-GtkWidget* padded(GtkWidget* box, unsigned width) {
-  gtk_container_set_border_width(GTK_CONTAINER(box), width);
-  return box;
-}
-
-GtkWidget* scrolling(GtkWidget* child) {
-  GtkWidget* area = gtk_scrolled_window_new(nullptr, nullptr);
-  gtk_scrolled_window_set_policy(GTK_SCROLLED_WINDOW(area), GTK_POLICY_NEVER, GTK_POLICY_AUTOMATIC);
-  gtk_container_add(GTK_CONTAINER(area), child);
-  return area;
-}
 
 GtkWidget* make_row_text(const ListRow& row) {
   return make_box(GTK_ORIENTATION_VERTICAL, 1, {make_label(row.title), make_label(row.detail, Style::muted)});
@@ -41,18 +30,21 @@ GtkWidget* make_row_button(const ListRow& row) {
 StatusWindow::StatusWindow(TrayActions& actions)
     : actions_(actions),
       window_(make_window(tr("Gabion Sync", "Gabion 同步"), 620, 600)),
-      toggle_(make_button("", [this] { actions_.toggle(); })) {
+      toggle_(make_button("", [this] { actions_.toggle(); })),
+      retry_(make_button(tr("Retry _now", "立即重试(_N)"), [this] { actions_.forms().retry(); })),
+      sign_in_(make_button(tr("Sign _in again…", "重新登录(_I)…"), [this] { actions_.forms().sign_in_again(); })) {
   for (const List& page : lists_) gtk_notebook_append_page(GTK_NOTEBOOK(tabs_), scrolling(page.box), nullptr);
   gtk_widget_set_vexpand(tabs_, TRUE);
   gtk_widget_set_hexpand(headline_, TRUE);
   folder_area_ = scrolling(folders_.box);
   gtk_scrolled_window_set_shadow_type(GTK_SCROLLED_WINDOW(folder_area_), GTK_SHADOW_IN);
   GtkWidget* add = make_button(tr("_Add a folder…", "添加文件夹(_A)…"), [this] { actions_.show_setup(); });
+  GtkWidget* limit = make_button(tr("Limit _bandwidth…", "限制带宽(_B)…"), [this] { actions_.forms().limit_bandwidth(); });
   GtkWidget* close = make_button(tr("_Close", "关闭(_C)"), [this] { gtk_widget_hide(window_); });
-  GtkWidget* heading = make_box(GTK_ORIENTATION_HORIZONTAL, 12, {icon_, headline_, toggle_});
+  GtkWidget* heading = make_box(GTK_ORIENTATION_HORIZONTAL, 12, {icon_, headline_, sign_in_, retry_, toggle_});
   GtkWidget* content = make_box(
       GTK_ORIENTATION_VERTICAL, 12,
-      {heading, progress_bar_, progress_, status_error_, request_error_, folder_area_, tabs_, make_buttons({add, close})});
+      {heading, progress_bar_, progress_, status_error_, request_error_, folder_area_, tabs_, make_buttons({add, limit, close})});
   gtk_container_add(GTK_CONTAINER(window_), content);
   gtk_widget_show_all(content);
   gtk_widget_hide(request_error_);
@@ -97,9 +89,27 @@ void StatusWindow::show_rows(List& list, std::vector<ListRow> rows, const std::s
   remove_children(list.box);
   if (!note.empty())
     gtk_container_add(GTK_CONTAINER(list.box), padded(make_box(GTK_ORIENTATION_VERTICAL, 0, {make_label(note)}), 10));
+  if (std::ranges::count_if(rows, [](const ListRow& row) { return !row.withheld_path.empty(); }) > 1) {
+    GtkWidget* all = make_button(tr("Upload all _listed…", "全部上传(_L)…"), [this] { actions_.forms().upload_all(); });
+    gtk_container_add(GTK_CONTAINER(list.box), padded(make_buttons({all}), 10));
+  }
   append_rows(list.box, rows);
   gtk_widget_show_all(list.box);
   list.rows = std::move(rows);
+}
+
+void StatusWindow::show_folders(std::vector<ListRow> rows) {
+  if (rows == folders_.rows) return;
+  remove_children(folders_.box);
+  for (const ListRow& row : rows) {
+    GtkWidget* text = make_row_button(row);
+    GtkWidget* manage = make_button(tr("_Manage…", "管理(_M)…"), [this, path = row.folder] { actions_.forms().manage(path); });
+    gtk_widget_set_hexpand(text, TRUE);
+    gtk_widget_set_margin_end(manage, 10);
+    gtk_container_add(GTK_CONTAINER(folders_.box), make_box(GTK_ORIENTATION_HORIZONTAL, 8, {text, manage}));
+  }
+  gtk_widget_show_all(folders_.box);
+  folders_.rows = std::move(rows);
 }
 
 void StatusWindow::show_deletions(const SyncState& state, std::vector<ListRow> rows) {
@@ -129,6 +139,8 @@ void StatusWindow::show(const SyncState& state) {
   set_or_hide(status_error_, one_line(state.error));
   gtk_button_set_label(GTK_BUTTON(toggle_), label_of(toggle_of(state)).c_str());
   gtk_widget_set_visible(toggle_, !state.folders.empty());
+  gtk_widget_set_visible(sign_in_, is_signed_out(state));
+  gtk_widget_set_visible(retry_, can_retry(state) && !is_signed_out(state));
 
   const std::string progress = progress_of(state);
   const auto total = static_cast<double>(state.done_bytes + state.remaining_bytes);
@@ -136,7 +148,7 @@ void StatusWindow::show(const SyncState& state) {
   gtk_widget_set_visible(progress_bar_, !progress.empty() && total > 0);
   gtk_progress_bar_set_fraction(GTK_PROGRESS_BAR(progress_bar_), total > 0 ? static_cast<double>(state.done_bytes) / total : 0);
 
-  show_rows(folders_, folder_rows(state), "");
+  show_folders(folder_rows(state));
   int height = 0;
   gtk_widget_get_preferred_height(folders_.box, nullptr, &height);
   gtk_scrolled_window_set_min_content_height(GTK_SCROLLED_WINDOW(folder_area_), std::min(height, kFolderAreaHeightMax));

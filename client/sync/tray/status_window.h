@@ -33,6 +33,7 @@ class StatusWindow {
   GtkWidget* make_choices(const ListRow& row);
   void append_rows(GtkWidget* box, const std::vector<ListRow>& rows);
   void show_rows(List& list, std::vector<ListRow> rows, const std::string& note);
+  void show_folders(std::vector<ListRow> rows);
   void show_deletions(const SyncState& state, std::vector<ListRow> rows);
   void set_tab_title(Tab tab, const std::string& text);
 
@@ -41,6 +42,8 @@ class StatusWindow {
   GtkWidget* icon_ = gtk_image_new();
   GtkWidget* headline_ = make_label("", Style::title);
   GtkWidget* toggle_;
+  GtkWidget* retry_;
+  GtkWidget* sign_in_;
   GtkWidget* progress_bar_ = gtk_progress_bar_new();
   GtkWidget* progress_ = make_label("", Style::muted);
   GtkWidget* status_error_ = make_label("", Style::error);

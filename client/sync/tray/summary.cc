@@ -1,6 +1,7 @@
 #include "client/sync/tray/summary.h"
 
 #include <algorithm>
+#include <array>
 #include <functional>
 #include <utility>
 
@@ -25,7 +26,54 @@ std::string event_text(const std::string& what) {
   return what == "conflict" ? tr("Conflict copy", "冲突副本") : what;
 }
 
-std::string state_text(const std::string& state, bool has_failures, bool has_older_versions) {
+// The state of some folders together.
+struct Overview {
+  std::string state;
+  bool has_failures = false;
+  bool has_older_versions = false;
+  bool is_drive_full = false;
+  bool is_up_to_date = true;
+
+  void add(const FolderState& folder) {
+    static constexpr std::array<std::string_view, 9> kByUrgency = {"stopped", "held", "failed",  "scanning", "syncing",
+                                                                   "paused",  "off",  "waiting", "idle"};
+    if (state.empty() || std::ranges::find(kByUrgency, folder.state) < std::ranges::find(kByUrgency, state)) state = folder.state;
+    has_failures |= folder.failures.count > 0;
+    has_older_versions |= folder.holds_older_versions;
+    is_drive_full |= folder.missing_bytes > 0;
+    is_up_to_date &= folder.is_up_to_date;
+  }
+  bool needs_user() const { return state == "held" || state == "failed"; }
+};
+
+bool is_halted(const FolderState& folder) { return folder.state == "stopped" || folder.state == "paused"; }
+
+// Whether some folders are stopped or paused while others are being synced.
+bool is_partly_halted(const SyncState& state) {
+  return state.running && std::ranges::any_of(state.folders, is_halted) && !std::ranges::all_of(state.folders, is_halted);
+}
+
+// Of the folders that are being synced, or of all if none is.
+Overview overview_of(const SyncState& state) {
+  Overview overview{state.folders.empty() ? state.state : ""};
+  const bool skips_halted = is_partly_halted(state);
+  for (const FolderState& folder : state.folders) {
+    if (!skips_halted || !is_halted(folder)) overview.add(folder);
+  }
+  return overview;
+}
+
+std::string halted_text(const SyncState& state) {
+  const auto stopped = std::ranges::count(state.folders, "stopped", &FolderState::state);
+  if (stopped > 0) return tr("{} of {} folders stopped", "{1} 个文件夹中有 {0} 个已中断", stopped, state.folders.size());
+  return tr("{} of {} folders paused", "{1} 个文件夹中有 {0} 个已暂停", std::ranges::count_if(state.folders, is_halted),
+            state.folders.size());
+}
+
+std::string state_text(const Overview& overview) {
+  const auto& [state, has_failures, has_older_versions, is_drive_full, is_up_to_date] = overview;
+  if (state == "idle" && !is_up_to_date) return tr("Some files are not synced", "部分文件未同步");
+  if (state == "failed" && is_drive_full) return tr("This computer is full", "本机空间已满");
   if (state == "idle") return tr("Up to date", "已同步");
   if (state == "scanning") return tr("Looking for changes", "正在检查更改");
   if (state == "syncing") return tr("Syncing", "正在同步");
@@ -88,21 +136,49 @@ std::string account_text(const FolderState& folder) {
 }
 
 const char* icon_of(const SyncState& state) {
-  const std::string& name = state.state;
-  if (restricted_folder(state) != nullptr) return "gabion-sync-attention";
+  const Overview overview = overview_of(state);
+  const std::string& name = overview.state;
+  // The end of a share is not a fault that the user could repair.
+  const bool has_fault = std::ranges::any_of(state.folders, [](const FolderState& folder) {
+    return folder.state == "stopped" && folder.obstacle != Obstacle::no_access;
+  });
+  if (has_fault || restricted_folder(state) != nullptr) return "gabion-sync-attention";
   if (name == "scanning" || name == "syncing" || name == "waiting") return "gabion-sync-syncing";
   if (name == "paused" || name == "off" || name == "empty") return "gabion-sync-paused";
-  return name == "idle" ? "gabion-sync-idle" : "gabion-sync-attention";
+  return name == "idle" && overview.is_up_to_date ? "gabion-sync-idle" : "gabion-sync-attention";
 }
 
 std::string headline_of(const SyncState& state) {
   if (const FolderState* const folder = restricted_folder(state)) return account_text(*folder);
-  return state_text(state.state, count_of(state, &FolderState::failures) > 0, holds_older_versions(state));
+  const Overview overview = overview_of(state);
+  return is_partly_halted(state) && !overview.needs_user() ? halted_text(state) : state_text(overview);
+}
+
+std::string message_of(const FolderState& folder) {
+  if (folder.obstacle == Obstacle::signed_out) return tr("You are signed out. Sign in again.", "您已退出登录，请重新登录。");
+  if (folder.obstacle == Obstacle::certificate) return tr("The server's certificate is not trusted.", "服务器的证书不受信任。");
+  if (folder.obstacle == Obstacle::no_access) {
+    return tr("It is no longer shared with you, or was deleted. You can remove this folder.",
+              "它已不再与您共享，或已被删除。您可以移除此文件夹。");
+  }
+  if (folder.state == "failed" && folder.missing_bytes > 0) {
+    return tr("{} cannot be downloaded, as this computer is full. Choose fewer subfolders, or free some space.",
+              "本机空间已满，还有 {} 无法下载。请减少所选的子文件夹，或释放一些空间。", size_text(folder.missing_bytes));
+  }
+  // The client's own sentences are in English, and say more only where they name a cause.
+  if (folder.state == "stopped" || !prefers_chinese()) return one_line(folder.message);
+  Overview overview;
+  overview.add(folder);
+  return state_text(overview);
 }
 
 std::string progress_of(const SyncState& state) {
   const auto is_syncing = [](const FolderState& folder) { return folder.state == "syncing"; };
-  if (state.remaining_items == 0 || std::ranges::none_of(state.folders, is_syncing)) return "";
+  if (state.remaining_items == 0 || std::ranges::none_of(state.folders, is_syncing)) {
+    if (!is_partly_halted(state)) return "";
+    const Overview others = overview_of(state);
+    return others.needs_user() ? halted_text(state) : tr("Other folders: {}", "其他文件夹：{}", state_text(others));
+  }
   std::string text = tr("{} {} left", "剩余 {0} 项", state.remaining_items, state.remaining_items == 1 ? "item" : "items");
   if (state.remaining_bytes > 0) text += " · " + size_text(state.remaining_bytes);
   if (state.bytes_per_second > 0) text += " · " + size_text(state.bytes_per_second) + "/s";
@@ -112,13 +188,31 @@ std::string progress_of(const SyncState& state) {
 
 Toggle toggle_of(const SyncState& state) {
   if (!state.running) return Toggle::start;
-  const bool is_paused = std::ranges::any_of(state.folders, [](const FolderState& folder) { return folder.state == "paused"; });
+  const bool is_paused = std::ranges::all_of(state.folders, [](const FolderState& folder) { return folder.state == "paused"; });
   return is_paused ? Toggle::resume : Toggle::pause;
 }
 
 std::string label_of(Toggle toggle) {
   if (toggle == Toggle::start) return tr("Start syncing", "开始同步");
   return toggle == Toggle::pause ? tr("Pause", "暂停") : tr("Resume", "继续");
+}
+
+bool can_retry(const SyncState& state) {
+  return state.running && std::ranges::any_of(state.folders, [](const FolderState& folder) {
+           return folder.state == "stopped" || (folder.state != "paused" && folder.failures.count + folder.waiting.count > 0);
+         });
+}
+
+bool is_signed_out(const SyncState& state) {
+  return std::ranges::count(state.folders, Obstacle::signed_out, &FolderState::obstacle) > 0;
+}
+
+std::vector<std::string> withheld_paths(const SyncState& state) {
+  std::vector<std::string> paths;
+  for (ListRow& row : note_rows(state, &FolderState::withheld)) {
+    if (!row.withheld_path.empty()) paths.push_back(std::move(row.withheld_path));
+  }
+  return paths;
 }
 
 std::uint64_t count_of(const SyncState& state, FileNotes FolderState::* list) {
@@ -149,13 +243,9 @@ std::vector<ListRow> folder_rows(const SyncState& state) {
   std::vector<ListRow> rows;
   rows.reserve(state.folders.size());
   for (const FolderState& folder : state.folders) {
-    // The client's own sentences are in English, and say more only where they name a cause.
-    const std::string message = folder.state == "stopped" || !prefers_chinese()
-                                    ? folder.message
-                                    : state_text(folder.state, folder.failures.count > 0, folder.holds_older_versions);
-    std::string detail = one_line(folder.url) + "\n" + one_line(message);
+    std::string detail = short_path(folder.path) + "\n" + message_of(folder);
     for (const std::string& warning : folder.warnings) detail += "\n" + one_line(warning);
-    rows.push_back({short_path(folder.path), std::move(detail), folder.path});
+    rows.push_back({one_line(folder.label), std::move(detail), folder.path});
   }
   return rows;
 }
@@ -256,10 +346,19 @@ TabContents contents_of(const SyncState& state, Tab tab) {
 }
 
 std::string label_of(const DiskChoice& disk) {
-  std::string label = one_line(disk.name);
+  std::string label = one_line(disk.label);
   if (disk.is_home) label += tr(" (your files)", "（我的文件）");
   if (disk.is_read_only) label += tr(" (read-only)", "（只读）");
   return label;
+}
+
+// Never the title alone, which could be the name of a folder that the user does not mean to upload.
+std::string folder_name_for(const DiskChoice& disk, const std::function<bool(const std::string&)>& exists) {
+  std::string base = "Gabion-" + one_line(disk.label);
+  std::ranges::replace(base, '/', '-');
+  std::string name = path_on_drive(base);
+  for (int number = 2; exists(name); ++number) name = path_on_drive(fmt::format("{} {}", base, number));
+  return name;
 }
 
 // The last line, as warnings may precede it.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <array>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -20,9 +21,11 @@ struct ListRow {
 
 const char* icon_of(const SyncState& state);
 std::string headline_of(const SyncState& state);
-// Empty unless something remains to be synced.
+// What remains to be synced, and how the other folders are if the headline is about some. May be empty.
 std::string progress_of(const SyncState& state);
 
+// What a folder does, or why it has stopped.
+std::string message_of(const FolderState& folder);
 // For a folder whose account is read-only or suspended.
 std::string account_text(const FolderState& folder);
 
@@ -30,6 +33,11 @@ std::string account_text(const FolderState& folder);
 enum class Toggle { pause, resume, start };
 Toggle toggle_of(const SyncState& state);
 std::string label_of(Toggle toggle);
+
+bool can_retry(const SyncState& state);
+bool is_signed_out(const SyncState& state);
+// Those that the status lists.
+std::vector<std::string> withheld_paths(const SyncState& state);
 
 std::uint64_t count_of(const SyncState& state, FileNotes FolderState::* list);
 std::uint64_t held_in(const SyncState& state);
@@ -55,6 +63,8 @@ struct TabContents {
 TabContents contents_of(const SyncState& state, Tab tab);
 
 std::string label_of(const DiskChoice& disk);
+// A name for a new folder. Titles can repeat, so it is one for which `exists` is false.
+std::string folder_name_for(const DiskChoice& disk, const std::function<bool(const std::string&)>& exists);
 // The sentence for the user in the standard error of a command that has failed.
 std::string error_in(std::string printed);
 

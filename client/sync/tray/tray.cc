@@ -17,10 +17,11 @@ Tray::Tray(GApplication* application, const std::string& icons)
     : application_(application),
       indicator_(*this, icons, [this](Keeping how) { change_keeping(how); }),
       status_(*this),
-      setup_([this] {
-        start_daemon(Start::also_at_login, report_and_refresh());
-        show_status(Tab::recent);
-      }),
+      setup_(forms_,
+             [this] {
+               start_daemon(Start::also_at_login, report_and_refresh());
+               show_status(Tab::recent);
+             }),
       notifier_(application) {
   refresh();
 }

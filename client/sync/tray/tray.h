@@ -3,6 +3,8 @@
 #pragma once
 
 #include "client/sync/tray/commands.h"
+#include "client/sync/tray/form_window.h"
+#include "client/sync/tray/forms.h"
 #include "client/sync/tray/indicator.h"
 #include "client/sync/tray/notifier.h"
 #include "client/sync/tray/setup_window.h"
@@ -24,6 +26,7 @@ class Tray final : public TrayActions {
   void approve_deletions(const std::string& folder) override;
   void reject_deletions(const std::string& folder) override;
   void upload_withheld(const std::string& path) override;
+  Forms& forms() override { return forms_; }
   void quit() override { g_application_quit(application_); }
 
  private:
@@ -39,6 +42,8 @@ class Tray final : public TrayActions {
   bool is_asking_ = false;
   guint timer_ = 0;
 
+  FormWindow form_window_;
+  Forms forms_{form_window_, state_, report_and_refresh()};
   Indicator indicator_;
   StatusWindow status_;
   SetupWindow setup_;

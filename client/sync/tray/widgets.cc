@@ -67,6 +67,18 @@ GtkWidget* make_buttons(std::initializer_list<GtkWidget*> buttons) {
   return row;
 }
 
+GtkWidget* padded(GtkWidget* box, unsigned width) {
+  gtk_container_set_border_width(GTK_CONTAINER(box), width);
+  return box;
+}
+
+GtkWidget* scrolling(GtkWidget* child) {
+  GtkWidget* area = gtk_scrolled_window_new(nullptr, nullptr);
+  gtk_scrolled_window_set_policy(GTK_SCROLLED_WINDOW(area), GTK_POLICY_NEVER, GTK_POLICY_AUTOMATIC);
+  gtk_container_add(GTK_CONTAINER(area), child);
+  return area;
+}
+
 GtkWidget* make_window(const std::string& title, int width, int height) {
   GtkWidget* window = gtk_window_new(GTK_WINDOW_TOPLEVEL);
   gtk_window_set_title(GTK_WINDOW(window), title.c_str());

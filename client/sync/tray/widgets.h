@@ -23,6 +23,10 @@ GtkWidget* make_button(const std::string& label, std::function<void()> clicked);
 GtkWidget* make_box(GtkOrientation orientation, int spacing, std::initializer_list<GtkWidget*> children);
 // A row of buttons at the trailing edge.
 GtkWidget* make_buttons(std::initializer_list<GtkWidget*> buttons);
+// Returns the box.
+GtkWidget* padded(GtkWidget* box, unsigned width);
+// An area that scrolls its child vertically.
+GtkWidget* scrolling(GtkWidget* child);
 // Closing only hides it.
 GtkWidget* make_window(const std::string& title, int width, int height);
 void remove_children(GtkWidget* container);

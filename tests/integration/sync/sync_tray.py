@@ -92,7 +92,7 @@ def recent_files_and_progress(session):
     computer.write({f"docs/{ODD_NAME}": b"text", "notes.txt": b"first", **{f"many/{i}": b"x" for i in range(120)}})
     os.symlink("notes.txt", computer.folder / "link")
     desktop.wait_item("Not synced (1)")
-    computer.wait_state("idle")
+    desktop.wait_item("Some files are not synced")
     computer.write({f"docs/{ODD_NAME}": b"changed"})
     desktop.choose("Recent files > " + ODD_NAME.replace("\u202e", "\ufffd"))
     wait_until(lambda: session.log("files") == [f"{computer.folder}/docs"], SECONDS, "the file manager opens the file's folder")
@@ -118,6 +118,7 @@ def pause_and_conflict(session, disk):
     desktop.screenshot(STATUS, "conflicts")
     desktop.choose("Not synced (1)")
     desktop.screenshot(STATUS, "problems")
+    (computer.folder / "link").unlink()
 
 
 def held_deletions(session, disk):
@@ -149,7 +150,7 @@ def open_database(session):
         database.executescript("pragma journal_mode = wal; create table notes (text)")
         desktop.wait_item("Waiting to sync some files")
         check_equal(desktop.icon_property("IconName"), "gabion-sync-syncing", "the icon")
-        desktop.choose("Not synced (4)")  # the link, and the three files of the database
+        desktop.choose("Not synced (3)")  # the three files of the database
         desktop.screenshot(STATUS, "waiting")
     desktop.wait_item("Up to date")
     check_equal(desktop.notifications, before, "the notifications")
@@ -158,7 +159,10 @@ def open_database(session):
 def withheld_work(session, disk, other_disk):
     desktop, computer = session.desktop, session.computer
     before = len(desktop.notifications)
-    edits = dict.fromkeys([f"docs/{ODD_NAME}", "notes.txt"], b"edited")
+    edits = dict.fromkeys([f"docs/{ODD_NAME}", "notes.txt", "docs/one", "docs/two"], b"edited")
+    computer.write({"docs/one": b"1", "docs/two": b"2"})
+    wait_until(lambda: edits.keys() <= disk.walk().keys(), SECONDS, "the files are uploaded", 0.2)
+    computer.sync()
     desktop.choose("Pause")
     computer.wait_state("paused")
     computer.write(edits)
@@ -167,7 +171,7 @@ def withheld_work(session, disk, other_disk):
     notification = desktop.wait_notification("Files in ~/Gabion need your decision")
     for item in ("Pause", "Resume"):
         desktop.choose(item)
-    for item in ("Files need your decision", "To decide (2)", "Not synced (1)"):
+    for item in ("Files need your decision", "To decide (4)"):
         desktop.wait_item(item)
     session.close_status()
     desktop.click_notification(notification)
@@ -175,14 +179,20 @@ def withheld_work(session, disk, other_disk):
     desktop.screenshot(STATUS, "withheld")
 
     (computer.folder / "notes.txt").unlink()
-    desktop.wait_item("To decide (1)")
+    desktop.wait_item("To decide (3)")
     (session.home / "files.log").unlink()
-    desktop.press("alt+s")
+    desktop.press("alt+s", "space")  # with several rows, an access key only moves the focus
     wait_until(lambda: session.log("files") == [f"{computer.folder}/docs"], SECONDS, "the file manager opens the file's folder")
     check(b"edited" not in disk.contents().values(), "a withheld file was uploaded")
+    desktop.press("Tab", "space")
+    desktop.wait_item("To decide (2)")
+    desktop.press("alt+l")
+    desktop.focus("Upload all listed items.")
+    desktop.screenshot("Upload all listed items.", "upload-all")
     desktop.press("alt+u")
     desktop.wait_item("Up to date")
-    check_equal(disk.contents().get(f"docs/{ODD_NAME}"), b"edited", "the uploaded file")
+    uploaded = {path for path, data in disk.contents().items() if data == b"edited"}
+    check_equal(uploaded, edits.keys() - {"notes.txt"}, "the uploaded files")
     check_equal(len(desktop.notifications), before + 1, f"the number of notifications in {desktop.notifications}")
 
 

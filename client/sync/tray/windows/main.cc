@@ -5,6 +5,7 @@
 #include <exception>
 #include "client/sync/platform/system.h"
 #include "client/sync/tray/commands.h"
+#include "client/sync/tray/windows/form_dialog.h"
 #include "client/sync/tray/windows/setup_dialog.h"
 #include "client/sync/tray/windows/status_dialog.h"
 #include "client/sync/tray/windows/tray_icon.h"
@@ -30,7 +31,8 @@ class Tray final : public TrayActions {
     while (MsgWaitForMultipleObjectsEx(1, &quit, INFINITE, QS_ALLINPUT, MWMO_INPUTAVAILABLE) == WAIT_OBJECT_0 + 1) {
       for (MSG message; PeekMessageW(&message, nullptr, 0, 0, PM_REMOVE);) {
         if (message.message == WM_QUIT) return;
-        if (!setup_.dispatch(message) && !status_.dispatch(message)) DispatchMessageW(&message);
+        if (!form_dialog_.dispatch(message) && !setup_.dispatch(message) && !status_.dispatch(message))
+          DispatchMessageW(&message);
       }
     }
   }
@@ -52,6 +54,7 @@ class Tray final : public TrayActions {
     run_client({"reject-deletes", "--", folder}, "", report_and_refresh());
   }
   void upload_withheld(const std::string& path) override { run_client({"include", "--", path}, "", report_and_refresh()); }
+  Forms& forms() override { return forms_; }
   void quit() override { SetEvent(quit_.get()); }
 
  private:
@@ -122,12 +125,14 @@ class Tray final : public TrayActions {
 
   const FileHandle quit_ = open_quit_event();
   HWND window_ = make_window();
+  FormDialog form_dialog_;
+  Forms forms_{form_dialog_, state_, report_and_refresh()};
   TrayIcon icon_{window_, *this, state_};
   StatusDialog status_{*this, state_};
-  SetupDialog setup_{[this] {
-    start_daemon(Start::also_at_login, report_and_refresh());
-    show_status(Tab::recent);
-  }};
+  SetupDialog setup_{forms_, [this] {
+                       start_daemon(Start::also_at_login, report_and_refresh());
+                       show_status(Tab::recent);
+                     }};
 };
 
 int run_tray(const std::vector<std::string>& arguments) {

@@ -3,6 +3,7 @@
 
 #define IDD_SETUP 1
 #define IDD_STATUS 2
+#define IDD_FORM 3
 
 #define IDC_HEADLINE 100
 #define IDC_EXPLANATION 101
@@ -37,3 +38,11 @@
 #define IDC_ADD 130
 #define IDC_SHOW 131
 #define IDC_UPLOAD 132
+#define IDC_UPLOAD_ALL 133
+#define IDC_MANAGED 134
+#define IDC_MANAGE 135
+#define IDC_RETRY 136
+#define IDC_SIGN_IN 137
+#define IDC_LIMIT 138
+#define IDC_FIELDS 140   // a label and an input for each
+#define IDC_ACTIONS 150  // a button for each

@@ -10,8 +10,10 @@
 
 namespace gabion::sync::tray {
 
-SetupDialog::SetupDialog(std::function<void()> added)
-    : Dialog(IDD_SETUP, tr("Set up Gabion Sync (preview)", "设置 Gabion 同步（预览版）")), added_(std::move(added)) {
+SetupDialog::SetupDialog(Forms& forms, std::function<void()> added)
+    : Dialog(IDD_SETUP, tr("Set up Gabion Sync (preview)", "设置 Gabion 同步（预览版）")),
+      forms_(forms),
+      added_(std::move(added)) {
   set_text(IDC_SERVER_LABEL, tr("&Server", "服务器(&S)"));
   set_text(IDC_USER_LABEL, tr("&User", "用户名(&U)"));
   set_text(IDC_PASSWORD_LABEL, tr("&Password", "密码(&P)"));
@@ -73,19 +75,20 @@ const DiskChoice* SetupDialog::chosen_disk() const {
   return index < 0 ? nullptr : &disks_.at(index);
 }
 
-void SetupDialog::submit(std::vector<std::string> arguments, const std::string& input,
-                         std::function<void(const std::string&)> done) {
+void SetupDialog::submit(std::vector<std::string> arguments, const std::string& input, TakeText done, TakeText failed) {
   is_busy_ = true;
   HWND focused = GetFocus();
   EnableWindow(item(IDOK), FALSE);
   set_text(IDC_ERROR, "");
-  run_client(std::move(arguments), input, [this, focused, done = std::move(done)](const CommandResult& result) {
-    is_busy_ = false;
-    EnableWindow(item(IDOK), TRUE);
-    if (focused == item(IDOK)) focus(focused);
-    set_text(IDC_ERROR, one_line(result.error));
-    if (result.error.empty()) done(result.output);
-  });
+  run_client(std::move(arguments), input,
+             [this, focused, done = std::move(done), failed = std::move(failed)](const CommandResult& result) {
+               is_busy_ = false;
+               EnableWindow(item(IDOK), TRUE);
+               if (focused == item(IDOK)) focus(focused);
+               if (failed && !result.error.empty()) return failed(result.error);
+               set_text(IDC_ERROR, one_line(result.error));
+               if (result.error.empty()) done(result.output);
+             });
 }
 
 void SetupDialog::sign_in() {
@@ -97,10 +100,15 @@ void SetupDialog::sign_in() {
   std::vector<std::string> arguments{"login", "--json", "--user=" + typed_in(IDC_USER)};
   if (!typed_in(IDC_TENANT).empty()) arguments.push_back("--tenant=" + typed_in(IDC_TENANT));
   arguments.insert(arguments.end(), {"--", typed_in(IDC_SERVER)});
-  submit(std::move(arguments), text_of(IDC_PASSWORD) + "\n" + typed_in(IDC_CODE) + "\n", [this](const std::string& json) {
+  const auto signed_in = [this](const std::string& json) {
     for (const int secret : {IDC_PASSWORD, IDC_CODE}) set_text(secret, "");
     offer_disks(json);
-  });
+  };
+  submit(std::move(arguments), text_of(IDC_PASSWORD) + "\n" + typed_in(IDC_CODE) + "\n", signed_in,
+         [this](const std::string& error) {
+           forms_.offer_trust(
+               typed_in(IDC_SERVER), [this] { sign_in(); }, [this, error] { set_text(IDC_ERROR, one_line(error)); });
+         });
 }
 
 void SetupDialog::offer_disks(const std::string& json) {
@@ -113,14 +121,13 @@ void SetupDialog::offer_disks(const std::string& json) {
   if (disks_.empty()) add_folder();  // says why it cannot
 }
 
-// Never the disk's name alone, which could be that of a folder that the user does not mean to upload.
 void SetupDialog::suggest_folder() {
   const DiskChoice* disk = chosen_disk();
   const std::string typed = typed_in(IDC_FOLDER);
   if (disk == nullptr || (!typed.empty() && typed != suggestion_)) return;
-  std::string name = is_first_folder_ && disk == disks_.data() ? "Gabion" : "Gabion-" + disk->name;
-  std::ranges::replace(name, '/', '-');
-  suggestion_ = short_path(home_directory() + "/" + local_spelling(name));
+  const auto exists = [](const std::string& name) { return path_exists(home_directory() + "/" + name); };
+  const std::string name = is_first_folder_ && disk == disks_.data() ? "Gabion" : folder_name_for(*disk, exists);
+  suggestion_ = short_path(home_directory() + "/" + name);
   set_text(IDC_FOLDER, suggestion_);
 }
 
@@ -142,10 +149,17 @@ void SetupDialog::add_folder() {
   std::string folder = typed_in(IDC_FOLDER);
   std::erase(folder, '"');  // Explorer's "Copy as path" adds them
   if (folder.empty()) return set_text(IDC_ERROR, tr("Choose a folder.", "请选择文件夹。"));
-  submit({"add", "--", folder, chosen_disk()->url}, "", [this](const auto&) {
-    ShowWindow(window(), SW_HIDE);
-    added_();
-  });
+  const DiskChoice disk = *chosen_disk();
+  const auto add = [this, disk, folder](Forms::Words arguments) {
+    arguments.insert(arguments.begin(), "add");
+    arguments.insert(arguments.end(), {"--", folder, disk.url});
+    submit(std::move(arguments), "", [this](const auto&) {
+      ShowWindow(window(), SW_HIDE);
+      added_();
+    });
+  };
+  const auto measured = [this, disk, add](const std::string& json) { forms_.make_fit(disk, parse_fit(json), add); };
+  submit({"add", "--dry-run", "--json", "--", folder, disk.url}, "", measured, [add](const auto&) { add({}); });
 }
 
 }  // namespace gabion::sync::tray

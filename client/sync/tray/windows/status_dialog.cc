@@ -2,6 +2,7 @@
 
 #include <commctrl.h>
 #include <algorithm>
+#include "client/sync/tray/forms.h"
 #include "client/sync/tray/texts.h"
 #include "common/text.h"
 
@@ -13,6 +14,11 @@ StatusDialog::StatusDialog(TrayActions& actions, const SyncState& state)
   set_text(IDC_SHOW, tr("&Show in folder", "在文件夹中显示(&S)"));
   // This and IDC_DELETE have no access key. One works without Alt, so typing could press it.
   set_text(IDC_UPLOAD, tr("Upload here", "上传到此处"));
+  set_text(IDC_UPLOAD_ALL, tr("Upload all &listed…", "全部上传(&L)…"));
+  set_text(IDC_MANAGE, tr("&Manage…", "管理(&M)…"));
+  set_text(IDC_RETRY, tr("Retry &now", "立即重试(&N)"));
+  set_text(IDC_SIGN_IN, tr("Sign &in again…", "重新登录(&I)…"));
+  set_text(IDC_LIMIT, tr("Limit &bandwidth…", "限制带宽(&B)…"));
   set_text(IDC_ADD, tr("&Add a folder…", "添加文件夹(&A)…"));
   set_text(IDCANCEL, tr("&Close", "关闭(&C)"));
   const TCITEMW untitled{};
@@ -49,7 +55,22 @@ void StatusDialog::update() {
     for (const std::string_view line : split(row.detail, '\n')) folders += fmt::format("\r\n    {}", line);
   }
   set_text(IDC_FOLDERS, folders);
+  set_shown(IDC_RETRY, can_retry(state_));
+  set_shown(IDC_SIGN_IN, is_signed_out(state_));
+  show_folder_choice();
   show_tabs();
+}
+
+// The list is filled again only when folders come or go, so that the choice lasts.
+void StatusDialog::show_folder_choice() {
+  std::vector<ListRow> folders = folder_rows(state_);
+  for (ListRow& row : folders) row.detail.clear();
+  for (const int control : {IDC_MANAGED, IDC_MANAGE}) set_shown(control, !folders.empty());
+  if (folders == folders_) return;
+  folders_ = std::move(folders);
+  send(IDC_MANAGED, CB_RESETCONTENT);
+  for (const ListRow& row : folders_) send(IDC_MANAGED, CB_ADDSTRING, 0, wide(row.title).c_str());
+  send(IDC_MANAGED, CB_SETCURSEL, 0);
 }
 
 // An error takes its place.
@@ -87,6 +108,7 @@ void StatusDialog::show_tabs() {
   if (asks) contents = {"", deletion_question(*held), held_rows(*held)};
   set_text(IDC_DELETE, asks && held->holds_older_versions ? tr("Apply changes", "应用更改") : tr("Delete them", "删除"));
   for (const int button : {IDC_DELETE, IDC_RESTORE}) set_shown(button, asks);
+  set_shown(IDC_UPLOAD_ALL, tab == Tab::withheld && withheld_paths(state_).size() > 1);
   set_text(IDC_NOTE, contents.note.empty() ? tr("Double-click a file to open its folder.", "双击文件可打开其所在的文件夹。")
                                            : contents.note);
   show_rows(std::move(contents.rows));
@@ -124,6 +146,11 @@ const ListRow* StatusDialog::selected_row() const {
 void StatusDialog::on_command(int control, int /*event*/) {
   if (control == IDC_TOGGLE) actions_.toggle();
   if (control == IDC_ADD) actions_.show_setup();
+  if (control == IDC_LIMIT) actions_.forms().limit_bandwidth();
+  if (control == IDC_RETRY) actions_.forms().retry();
+  if (control == IDC_SIGN_IN) actions_.forms().sign_in_again();
+  if (control == IDC_UPLOAD_ALL) actions_.forms().upload_all();
+  if (control == IDC_MANAGE && !folders_.empty()) actions_.forms().manage(folders_.at(send(IDC_MANAGED, CB_GETCURSEL)).folder);
   if (const ListRow* row = selected_row()) {
     if (control == IDOK || control == IDC_SHOW) open_folder(row->folder);
     if (control == IDC_UPLOAD) actions_.upload_withheld(row->withheld_path);

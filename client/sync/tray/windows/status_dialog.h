@@ -23,6 +23,7 @@ class StatusDialog final : public Dialog {
   void on_command(int control, int event) override;
   void on_notice(const NMHDR& notice) override;
   void show_progress() const;
+  void show_folder_choice();
   void show_tabs();
   void show_rows(std::vector<ListRow> rows);
   void show_selection() const;
@@ -33,7 +34,8 @@ class StatusDialog final : public Dialog {
   std::string request_error_;
   std::array<std::string, kTabs.size()> titles_;
   std::vector<ListRow> rows_;
-  std::string held_folder_;  // whose deletions are shown
+  std::vector<ListRow> folders_;  // of the drop-down list
+  std::string held_folder_;       // whose deletions are shown
 };
 
 }  // namespace gabion::sync::tray

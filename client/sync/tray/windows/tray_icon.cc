@@ -1,6 +1,7 @@
 #include "client/sync/tray/windows/tray_icon.h"
 
 #include <vector>
+#include "client/sync/tray/forms.h"
 #include "client/sync/tray/summary.h"
 #include "client/sync/tray/texts.h"
 
@@ -98,6 +99,8 @@ void TrayIcon::show_menu() const {
   Menu menu;
   menu.add(headline_of(state_));
   if (const std::string progress = progress_of(state_); !progress.empty()) menu.add(progress);
+  if (is_signed_out(state_)) menu.add(tr("Sign in again…", "重新登录…"), [this] { actions_.forms().sign_in_again(); });
+  if (can_retry(state_)) menu.add(tr("Retry now", "立即重试"), [this] { actions_.forms().retry(); });
   for (const Tab tab : {Tab::deletions, Tab::withheld, Tab::conflicts, Tab::problems}) {
     const TabContents contents = contents_of(state_, tab);
     if (!contents.rows.empty()) menu.add(contents.title, [this, tab] { actions_.show_status(tab); });
@@ -110,6 +113,7 @@ void TrayIcon::show_menu() const {
   menu.add(tr("Show status", "显示状态"), [this] { actions_.show_status(Tab::recent); });
   if (!state_.folders.empty()) menu.add(label_of(toggle_of(state_)), [this] { actions_.toggle(); });
   menu.add(tr("Add a folder…", "添加文件夹…"), [this] { actions_.show_setup(); });
+  menu.add(tr("Limit bandwidth…", "限制带宽…"), [this] { actions_.forms().limit_bandwidth(); });
   menu.add_separator();
   menu.add(tr("Quit and stop syncing", "退出并停止同步"), [this] { actions_.quit(); });
   menu.run(window_);
