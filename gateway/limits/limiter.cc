@@ -156,6 +156,11 @@ task<Result<void>> Permit::grow(Context ctx, Growth growth, Reclaim reclaim) {
   }
 }
 
+void Permit::release() {
+  for (const Held& held : std::exchange(held_, {})) held.subject->counters->stored.cancel(held.amount);
+  growth_ = Growth();
+}
+
 // A user gets back only what he has written himself.
 task<Result<std::vector<Permit::Held>>> Permit::without_replaced(Context ctx) {
   Result<metadata::Object> old = Error(Errc::not_found, "nothing is replaced");
@@ -176,7 +181,8 @@ task<Result<std::vector<Permit::Held>>> Permit::without_replaced(Context ctx) {
 
 Error Permit::refuse(const Subject& subject) {
   count_refusal();
-  std::string message = fmt::format("The quota of {} is used up.", subject.name);
+  subject.counters->has_refused = true;
+  std::string message = fmt::format("The quota of {} has too little room for this.", subject.name);
   const std::uint64_t upload_bytes = subject.counters->stored.told().value_or(Amount()).upload_bytes;
   if (upload_bytes != 0 && subject.limits.has_bytes()) {
     message += fmt::format(" Unfinished uploads take {} of it. Abort those that are no longer needed, or ask the operator to run "

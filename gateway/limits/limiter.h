@@ -121,6 +121,8 @@ class Permit {
   bool has_quota() const;
   // Before something is stored, as often as more comes. too_large: it is over a quota. unavailable: nobody knows what is stored.
   task<Result<void>> grow(Context ctx, Growth growth, Reclaim reclaim = {});
+  // Gives back all that grow() has granted, of which nothing was stored.
+  void release();
   // Before it is committed, when much time may have passed since: whether all still fits.
   task<Result<void>> confirm();
   // The quotas on bytes that bind the request, from a new reading. `bucket` is 0 if it has none.

@@ -2,6 +2,7 @@
 // subject, which goes on with the same counters. Subjects are shared by all requests that they concern. Thread-safe.
 #pragma once
 
+#include <atomic>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -71,6 +72,7 @@ class Stored {
 struct Counters {
   TokenBucket requests, in, out;
   Stored stored;
+  std::atomic<bool> has_refused{false};  // the quota has refused a write here, which has not been reported yet
 };
 
 struct Subject {

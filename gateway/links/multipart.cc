@@ -68,7 +68,7 @@ task<Outcome<>> begin_upload(Visit& visit) {
   CO_CHECK(co_await visit.change_link(count));
   objects::WriteOptions options;
   options.attributes.set_content_type(std::string(http::guess_content_type(arrival.name)));
-  const auto begun = co_await layer.uploads.begin(visit, visit.subject, options, metadata::CHECKSUM_NONE, false);
+  const auto begun = co_await layer.uploads.begin(visit, visit.subject, options, metadata::CHECKSUM_NONE, false, size);
   if (!begun) {
     (void)co_await refund_upload(visit, size);
     co_return upload_failure(begun.error());

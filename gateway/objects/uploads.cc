@@ -5,6 +5,7 @@
 #include "common/text.h"
 #include "common/time_judge.h"
 #include "gateway/aws/checksum.h"
+#include "gateway/limits/limiter.h"
 #include "gateway/objects/disks/shares.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/facts.h"
@@ -161,10 +162,15 @@ Outcome<> check_part_checksum(const metadata::Upload& upload, metadata::Checksum
 }
 
 task<Outcome<BegunUpload>> Uploads::begin(const Call& call, const std::string& key, const WriteOptions& options,
-                                          metadata::ChecksumAlgorithm checksum, bool composite) const {
+                                          metadata::ChecksumAlgorithm checksum, bool composite,
+                                          std::uint64_t expected_bytes) const {
   const WritingFacts facts(call, &options);
   const StatedFact creates(call, "s3:objectcreationoperation", "false");
   CO_CHECK(co_await require_write(backend_, call, key));
+  if (expected_bytes != 0 && call.state.permit != nullptr) {
+    CO_CHECK(co_await make_room(backend_, call, key, expected_bytes, 0));
+    call.state.permit->release();
+  }
   CO_CHECK(co_await make_room(backend_, call, key, 0, 1));  // the bytes count part by part
   Destination to;
   to.key = key;

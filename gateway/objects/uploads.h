@@ -62,8 +62,9 @@ class Uploads {
 
   explicit Uploads(const Backend& backend) : backend_(backend) {}
 
+  // QuotaExceeded unless `expected_bytes` fit now. They are not reserved.
   task<Outcome<BegunUpload>> begin(const Call& call, const std::string& key, const WriteOptions& options,
-                                   metadata::ChecksumAlgorithm checksum, bool composite) const;
+                                   metadata::ChecksumAlgorithm checksum, bool composite, std::uint64_t expected_bytes = 0) const;
   // For a caller that may add parts to it.
   task<Outcome<metadata::Upload>> find(const Call& call, const UploadRef& upload) const;
   // `upload` comes from find().

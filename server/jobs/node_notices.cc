@@ -91,16 +91,24 @@ struct NodeNotices::Parts {
     const auto read = co_await setup.read(lagging({.deadline = clock.now() + kAlarmCheckMax}));
     follow_settings();
     const AlarmSettings settings = setup.in_force();
+    const Result<void> reported = co_await report_refusals();
     co_await outbox.store(delay_of(settings));
     if (!leads() || !(std::exchange(had_mail, settings.has_mail()) || settings.has_mail())) {
       queue.update(SendQueue::Source::letters, {});
-      co_return read ? Result<void>() : read.error();
+      co_return read ? reported : read.error();
     }
-    const Result<void> submitted = co_await outbox.submit(settings);
+    Result<void> submitted = co_await outbox.submit(settings);
+    if (submitted) submitted = reported;
     if (!settings.has_mail() || clock.now() < next_quota_check) co_return submitted;
     next_quota_check = clock.now() + check_interval();
     CO_CHECK(co_await outbox.watch_quotas());
     co_return submitted;
+  }
+
+  task<Result<void>> report_refusals() {
+    if (!setup.in_force().has_mail() || clock.now() < next_refusal_check) co_return Result<void>();
+    next_refusal_check = clock.now() + check_interval();
+    co_return co_await outbox.report_refusals();
   }
 
   // Stores what waits, and records what has been delivered so that it is not sent again.
@@ -120,7 +128,7 @@ struct NodeNotices::Parts {
   Outbox outbox;
   AlarmsApi api;
   std::optional<TimePoint> checked;
-  TimePoint next_quota_check = TimePoint::min();
+  TimePoint next_quota_check = TimePoint::min(), next_refusal_check = TimePoint::min();
   bool had_mail = false;
 };
 

@@ -187,7 +187,7 @@ task<Written> LetterWriter::quota() const {
   std::string text;
   const auto add = [&](const std::string& name, const std::string& title) {
     const auto found = find_quota(sources_.limiter, letter_.kind(), tenant_.name(), name);
-    if (!found || !is_filled_to(*found, kQuotaRelieved)) return;
+    if (!found || (!letter_.refused() && !is_filled_to(*found, kQuotaRelieved))) return;
     text +=
         say("{}: {} of {} used\n", "{}：已用 {}，共 {}\n", one_line(title), format_size(found->used), format_size(found->limit));
   };
@@ -198,9 +198,23 @@ task<Written> LetterWriter::quota() const {
     if (sight ? sight->manages : may_view_usage()) add(item.disk(), sight ? sight->title : item.disk());
   }
   if (text.empty()) co_return std::optional<Mail>();
-  text += say("\nUploads fail when it is full. Delete files and empty the trash, or ask for a larger quota.",
-              "\n空间用完后将无法上传。请删除文件并清空回收站，或申请更大的配额。");
-  co_return std::optional(notice(say("Storage is nearly full", "存储空间即将用完"), text, link("account")));
+  text += letter_.refused() ? say("\nA file did not fit in what is left. A changed file needs room for a whole new version.",
+                                  "\n剩余空间不足以存放某个文件。修改过的文件需要存放整个新版本的空间。")
+                            : say("\nUploads fail when it is full.", "\n空间用完后将无法上传。");
+  text += say("\nSee what takes the room under My account, Storage, and free some of it; or ask for a larger quota.",
+              "\n请在“我的账户”的“存储空间”中查看空间的使用情况并释放一部分，或申请更大的配额。");
+  const std::string subject = letter_.refused() ? say("An upload did not fit in the quota", "配额不足，上传被拒绝")
+                                                : say("Storage is nearly full", "存储空间即将用完");
+  co_return std::optional(notice(subject, text, link("account")));
+}
+
+gateway::limits::SubjectPtr subject_with_quota(const gateway::limits::Limiter& limiter, Letter::Kind kind,
+                                               const std::string& tenant, const std::string& name) {
+  namespace limits = gateway::limits;
+  const auto all = limiter.subjects();
+  return kind == Letter::TENANT_QUOTA ? limits::find(all->tenants, tenant)
+         : kind == Letter::USER_QUOTA ? limits::find(all->users, name)
+                                      : limits::find(all->buckets, limits::bucket_name(tenant, name));
 }
 
 }  // namespace
@@ -225,13 +239,16 @@ bool has_reader(const gateway::iam::TenantView* tenant, const Letter& letter) {
 std::optional<gateway::limits::ByteQuota> find_quota(const gateway::limits::Limiter& limiter, Letter::Kind kind,
                                                      const std::string& tenant, const std::string& name) {
   namespace limits = gateway::limits;
-  const auto all = limiter.subjects();
-  const limits::SubjectPtr subject = kind == Letter::TENANT_QUOTA ? limits::find(all->tenants, tenant)
-                                     : kind == Letter::USER_QUOTA ? limits::find(all->users, name)
-                                                                  : limits::find(all->buckets, limits::bucket_name(tenant, name));
+  const limits::SubjectPtr subject = subject_with_quota(limiter, kind, tenant, name);
   const auto stored = subject && subject->limits.has_bytes() ? subject->counters->stored.told() : std::nullopt;
   if (!stored) return std::nullopt;
   return limits::ByteQuota{subject->limits.bytes(), stored->bytes};
+}
+
+bool take_refusal(const gateway::limits::Limiter& limiter, Letter::Kind kind, const std::string& tenant,
+                  const std::string& name) {
+  const gateway::limits::SubjectPtr subject = subject_with_quota(limiter, kind, tenant, name);
+  return subject && subject->counters->has_refused.exchange(false);
 }
 
 bool is_filled_to(const gateway::limits::ByteQuota& quota, unsigned percent) {

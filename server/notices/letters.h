@@ -24,6 +24,8 @@ bool has_reader(const gateway::iam::TenantView* tenant, const Letter& letter);
 // The quota on bytes that a letter is about. `name` is a user's id or a bucket's name.
 std::optional<gateway::limits::ByteQuota> find_quota(const gateway::limits::Limiter& limiter, Letter::Kind kind,
                                                      const std::string& tenant, const std::string& name);
+// Whether that quota has refused a write at this node since the last call.
+bool take_refusal(const gateway::limits::Limiter& limiter, Letter::Kind kind, const std::string& tenant, const std::string& name);
 bool is_filled_to(const gateway::limits::ByteQuota& quota, unsigned percent);
 inline constexpr unsigned kQuotaNearlyFull = 90, kQuotaRelieved = 80;  // percent
 

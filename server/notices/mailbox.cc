@@ -66,6 +66,7 @@ void merge_letter(Letter& into, Letter later) {
     else
       into.set_more_items(into.more_items() + 1);
   }
+  if (later.refused()) into.set_refused(true);
   into.set_token(later.token());
   into.set_posted_us(later.posted_us());
 }

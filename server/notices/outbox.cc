@@ -16,6 +16,7 @@ constexpr const char* kFullQuotasRecord = "notices/quotas";
 constexpr const char* kLetterTokenPurpose = "notice";
 constexpr Duration kOutboxStepTime = std::chrono::seconds(10);
 constexpr std::chrono::hours kUnstoredLifetime(24);
+constexpr std::chrono::hours kRefusalInterval(24);
 constexpr std::chrono::minutes kResetInterval(15);
 constexpr int kGatheringMax = 10;  // in quiet times
 
@@ -26,6 +27,27 @@ Duration quiet_time(Letter::Kind kind, Duration delay) {
 
 // A clock that was set back makes a letter older too.
 Duration distance(WallMicros a, WallMicros b) { return std::chrono::microseconds(std::max(a, b) - std::min(a, b)); }
+
+struct ByteLimit {
+  gateway::iam::TenantPtr tenant;
+  Letter::Kind kind;
+  std::string name;  // as find_quota() takes it
+
+  std::string id() const { return fmt::format("{} {} {}", tenant->name(), static_cast<int>(kind), name); }
+};
+
+std::vector<ByteLimit> all_byte_limits(const gateway::iam::Directory& directory) {
+  std::vector<ByteLimit> out;
+  for (const gateway::iam::TenantPtr& tenant : directory.tenants()) {
+    const auto add = [&](Letter::Kind kind, const std::string& name, const gateway::iam::Limits& limits) {
+      if (limits.has_bytes()) out.push_back({tenant, kind, name});
+    };
+    add(Letter::TENANT_QUOTA, "", tenant->data().tenant.limits());
+    for (const auto& [name, user] : tenant->data().users.all()) add(Letter::USER_QUOTA, user->id(), user->limits());
+    for (const auto& [name, bucket] : tenant->data().buckets.all()) add(Letter::BUCKET_QUOTA, name, bucket->limits());
+  }
+  return out;
+}
 
 }  // namespace
 
@@ -123,10 +145,12 @@ task<Result<void>> Outbox::submit(AlarmSettings settings) {
   co_return Result<void>();
 }
 
-task<Result<void>> Outbox::warn_of_quota(const gateway::iam::TenantView& tenant, Letter::Kind kind, std::string name) {
+task<Result<void>> Outbox::warn_of_quota(const gateway::iam::TenantView& tenant, Letter::Kind kind, std::string name,
+                                         bool refused) {
   for (const auto& [key, user] : tenant.data().users.all()) {
     if (kind == Letter::USER_QUOTA && user->id() != name) continue;
     Letter letter = needs_.mailbox.address(kind, tenant.name(), *user);
+    letter.set_refused(refused);
     if (kind == Letter::BUCKET_QUOTA) letter.add_items()->set_disk(name);
     CO_TRY(const auto mail, co_await write_letter(needs_.sources, soon(), letter));
     if (mail) needs_.mailbox.add(std::move(letter));
@@ -138,26 +162,33 @@ task<Result<void>> Outbox::watch_quotas() {
   CO_TRY(const auto found, co_await records_.read<FullQuotas>(soon(), kFullQuotasRecord));
   std::set<std::string> told, full;
   if (!found.empty()) told.insert(found.front().value.ids().begin(), found.front().value.ids().end());
-  std::vector<std::tuple<gateway::iam::TenantPtr, Letter::Kind, std::string>> news;
-  for (const gateway::iam::TenantPtr& tenant : needs_.people.directory.tenants()) {
-    const auto check = [&](Letter::Kind kind, const std::string& name, const gateway::iam::Limits& limits) {
-      if (!limits.has_bytes()) return;
-      const std::string id = fmt::format("{} {} {}", tenant->name(), static_cast<int>(kind), name);
-      const auto quota = find_quota(needs_.sources.limiter, kind, tenant->name(), name);
-      if (told.contains(id) ? quota && !is_filled_to(*quota, kQuotaRelieved) : !quota || !is_filled_to(*quota, kQuotaNearlyFull))
-        return;
-      full.insert(id);
-      if (!told.contains(id)) news.emplace_back(tenant, kind, name);
-    };
-    check(Letter::TENANT_QUOTA, "", tenant->data().tenant.limits());
-    for (const auto& [name, user] : tenant->data().users.all()) check(Letter::USER_QUOTA, user->id(), user->limits());
-    for (const auto& [name, bucket] : tenant->data().buckets.all()) check(Letter::BUCKET_QUOTA, name, bucket->limits());
+  std::vector<ByteLimit> news;
+  for (ByteLimit& limit : all_byte_limits(needs_.people.directory)) {
+    const std::string id = limit.id();
+    const auto quota = find_quota(needs_.sources.limiter, limit.kind, limit.tenant->name(), limit.name);
+    if (told.contains(id) ? quota && !is_filled_to(*quota, kQuotaRelieved) : !quota || !is_filled_to(*quota, kQuotaNearlyFull))
+      continue;
+    full.insert(id);
+    if (!told.contains(id)) news.push_back(std::move(limit));
   }
   if (full == told) co_return Result<void>();
   FullQuotas record;
   record.mutable_ids()->Assign(full.begin(), full.end());
   CO_CHECK(co_await records_.write(soon(), kFullQuotasRecord, record.SerializeAsString()));
-  for (const auto& [tenant, kind, name] : news) CO_CHECK(co_await warn_of_quota(*tenant, kind, name));
+  for (const auto& [tenant, kind, name] : news) CO_CHECK(co_await warn_of_quota(*tenant, kind, name, false));
+  co_return Result<void>();
+}
+
+task<Result<void>> Outbox::report_refusals() {
+  const TimePoint now = needs_.people.clock.now();
+  std::erase_if(refusals_reported_, [now](const auto& each) { return now - each.second >= kRefusalInterval; });
+  const std::vector<ByteLimit> limits = all_byte_limits(needs_.people.directory);
+  for (const ByteLimit& limit : limits) {
+    const bool has_refused = take_refusal(needs_.sources.limiter, limit.kind, limit.tenant->name(), limit.name);
+    if (!has_refused || refusals_reported_.contains(limit.id())) continue;
+    CO_CHECK(co_await warn_of_quota(*limit.tenant, limit.kind, limit.name, true));
+    refusals_reported_.emplace(limit.id(), now);
+  }
   co_return Result<void>();
 }
 

@@ -2,6 +2,9 @@
 // one task at a time; what it is given outlives it.
 #pragma once
 
+#include <map>
+#include <string>
+
 #include "gateway/iam_api/call.h"
 #include "metadata/record_follower.h"
 #include "server/notices/courier.h"
@@ -29,16 +32,19 @@ class Outbox {
   task<Result<void>> submit(AlarmSettings settings);
   // For the leader: writes to those whose quota has become nearly full.
   task<Result<void>> watch_quotas();
+  // For every node: writes to those whose quota has refused a write here, at most once a day.
+  task<Result<void>> report_refusals();
 
  private:
   Context soon() const;
   task<Result<void>> add_reset_link(Letter& letter);
   task<Result<void>> store_letter(Letter& letter);
   task<Result<void>> send(Letter letter, AlarmSettings settings) const;
-  task<Result<void>> warn_of_quota(const gateway::iam::TenantView& tenant, Letter::Kind kind, std::string name);
+  task<Result<void>> warn_of_quota(const gateway::iam::TenantView& tenant, Letter::Kind kind, std::string name, bool refused);
 
   const Needs needs_;
   metadata::RecordFollower& records_ = needs_.metadata.follower();
+  std::map<std::string, TimePoint> refusals_reported_;  // by quota
 };
 
 }  // namespace gabion::serve

@@ -35,8 +35,8 @@ constexpr Meaning kMeanings[] = {
     {"NoSuchRoute", Errc::unavailable, kNoDiskApi},
     {"InvalidBucketName", Errc::unavailable, kNoDiskApi},
     {"QuotaExceeded", Errc::exhausted,
-     "The quota on the server is full. In the web application, erase earlier versions or empty the trash; or ask for more "
-     "space."},
+     "The quota on the server has too little room for this file. A changed file needs room for a whole new version. Free some "
+     "space in the web application, under My account, Storage; or ask for a larger quota."},
     {"AccountReadOnly", Errc::exhausted, "The account is read-only."},
     {kSuspendedAccount, Errc::unavailable,
      "The account is suspended. Contact the operator of the service. Syncing continues when the account is active again."},

@@ -245,6 +245,9 @@ Outcome<PendingUpload> begin_upload(const Work& work, std::string key, std::stri
   Request request("POST", object_path(work.context.disk, work.job.path), Access::write);
   request.query["uploads"] = "";
   request.headers["x-amz-checksum-algorithm"] = "SHA256";
+  // A scratch upload for one part of a larger file needs only that part's room.
+  const std::uint64_t size = work.job.file.stamp.size;
+  if (key == work.job.node || size <= kDigestPartBytes) request.headers["x-gabion-size"] = std::to_string(size);
   add_attributes(work.job, request);
   TRY(const std::string answer, work.caller.send_for_xml(request, "InitiateMultipartUploadResult"));
   TRY(std::string id, parse_upload_id(answer));

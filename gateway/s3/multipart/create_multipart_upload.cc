@@ -43,6 +43,14 @@ S3Result<> read_checksum_plan(const Request& request, metadata::Upload& upload) 
   return {};
 }
 
+// 0 if the client does not announce it.
+S3Result<std::uint64_t> read_announced_size(const Request& request) {
+  const std::string* text = request.find_header("x-gabion-size");
+  const std::optional<std::uint64_t> size = text ? parse_u64(*text) : 0;
+  if (size && *size <= objects::kObjectBytesMax) return *size;
+  return invalid_argument("A size is a number of bytes, up to 5 TiB.", "x-gabion-size", *text);
+}
+
 }  // namespace
 
 task<S3Result<>> create_multipart_upload(const Service& service, Request& request) {
@@ -56,7 +64,8 @@ task<S3Result<>> create_multipart_upload(const Service& service, Request& reques
   options.binds_upload = write_conditions(request).has_value();
   CO_CHECK(read_attributes(request, options.attributes));
   CO_TRY(options.replica, read_stamp(request));
-  CO_TRY(const auto begun, co_await service.uploads.begin(request, request.target.key, options, algorithm, composite));
+  CO_TRY(const std::uint64_t size, read_announced_size(request));
+  CO_TRY(const auto begun, co_await service.uploads.begin(request, request.target.key, options, algorithm, composite, size));
 
   if (has_lifecycle(request)) co_await tell_abortion(service, request, service.clock.wall());
 

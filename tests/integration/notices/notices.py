@@ -10,7 +10,7 @@ from link_visitor import new_link
 from mail import OPERATORS, MailServer
 from minio_admin import MinioAdmin
 from operator_cli import admin, problems, wait_code, wait_code_gone
-from outcome import check, check_equal, run_test, say
+from outcome import check, check_equal, run_test, say, wait_until
 from people import ACCEPTED, Office, home
 from pictures import png
 from s3 import S3, Credentials
@@ -126,6 +126,17 @@ def quotas(site):
     check(told.to == "wei@firm.test" and "team" in told.text, f"a disk's quota: {told}")
     home(site.clients["bob"]).put("more", bytes(1000))
     site.check_silence("about a quota that was reported")
+
+    site.office.command("quota", "set", "--user", "wei", "--bytes", "100000")
+    own = home(site.clients["wei"])
+
+    def is_refused():
+        return own.s3.request("POST", f"/{own.name}/film", [("uploads", "")], headers={"x-gabion-size": "200000"}).status == 403
+    wait_until(is_refused, 30, "the quota holds")
+    told = site.mail.next()
+    check(told.to == "wei@firm.test" and told.subject == "配额不足，上传被拒绝", f"a refusal: {told}")
+    check(is_refused(), "the same upload is refused again")
+    site.check_silence("about a refusal that was reported")
 
 
 def addresses(site):

@@ -4,8 +4,8 @@ import { defineTexts } from "../i18n";
 const TEXTS = {
   AccessDenied: ["You do not have permission for this.", "你没有执行此操作的权限。"],
   QuotaExceeded: [
-    "This does not fit in what is left of the quota. The trash, earlier versions and unfinished uploads count too. See Storage on your account page, or ask for more.",
-    "剩余配额不足以存放此内容。回收站、历史版本和未完成的上传也计入配额。请查看账户页面的“存储空间”，或申请更多配额。",
+    "This does not fit in what is left of the quota. Free some space under My account, Storage; or ask for a larger quota.",
+    "剩余配额不足以存放此内容。请在“我的账户”的“存储空间”中释放空间，或申请更大的配额。",
   ],
   NameTaken: ["A file or folder with this name exists already.", "已存在同名的文件或文件夹。"],
   InvalidName: [

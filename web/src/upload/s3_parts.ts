@@ -33,7 +33,8 @@ export const s3Parts = (upload: Upload, { bucket, headers, conditions, at }: Des
   },
   begin: () =>
     at(async ({ key, parent }) => {
-      const uploadId = xmlText(await s3Xml("POST", bucket, { key, query: { uploads: "" }, headers }), "UploadId");
+      const sized = { ...headers, "x-gabion-size": String(upload.file.size) };
+      const uploadId = xmlText(await s3Xml("POST", bucket, { key, query: { uploads: "" }, headers: sized }), "UploadId");
       return {
         bucket,
         isDisk: !!parent,
