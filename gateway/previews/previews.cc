@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <atomic>
 #include <boost/asio/thread_pool.hpp>
 
 #include "common/crypto/digest.h"
@@ -89,6 +90,7 @@ struct Previews::Parts {
   Slots thumbnails, documents{layer.clock(), kDocumentsAtOnce};
   Counter made, failed, cached;
   Gauge waiting;
+  mutable std::atomic<unsigned> logged_missing{0};  // a bit for each Kind
   std::mutex mutex;
   std::map<Kind, std::string> failed_starts;  // why the last decoder of a kind could not be started
   asio::thread_pool threads;
@@ -101,8 +103,13 @@ Outcome<> Previews::Parts::check_available(Kind kind) const {
     return Failure(kPreviewsUnavailable, "This server cannot confine decoders, so it runs none. See: gabion admin doctor");
   }
   const auto installed = check_installed(kind);
-  if (!installed) return Failure(kPreviewsUnavailable, fmt::format("On the server, {}.", installed.error().message));
-  return {};
+  if (installed) return {};
+  // The path and the package are for the operator.
+  const unsigned bit = 1U << static_cast<unsigned>(kind);
+  if ((logged_missing.fetch_or(bit) & bit) == 0) {
+    LOG(info, "previews", "a type of file has no previews", field("cause", installed.error().message));
+  }
+  return Failure(kPreviewsUnavailable);
 }
 
 task<Outcome<Descriptor>> Previews::Parts::read_input(const Job& job) const {

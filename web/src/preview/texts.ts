@@ -7,6 +7,7 @@ export const t = defineTexts({
   zoom: ["Show at full size", "按原始大小显示"],
   noPreview: ["There is no preview of this file", "无法预览此文件"],
   downloadInstead: ["Download it to open it with another program.", "请下载后用其他程序打开。"],
+  notOnThisServer: ["This server is not set up to preview this type of file.", "此服务器未配置此类文件的预览。"],
   emptyFile: ["This file is empty", "此文件为空"],
   shortened: ["Only the first {size} is shown.", "仅显示前 {size}。"],
   showPreview: ["Show a preview", "预览"],
