@@ -10,6 +10,7 @@
 
 #include "common/text.h"
 #include "gateway/disk/routes.h"
+#include "gateway/disk/sharing.h"
 #include "gateway/disk/timestamps.h"
 #include "gateway/iam_api/call.h"
 #include "gateway/links/service.h"
@@ -82,29 +83,6 @@ Outcome<links::LinkChange> parse_link_change(const json::object& body) {
   return out;
 }
 
-Outcome<links::RuleChange> parse_rule_change(const json::object& body) {
-  const Fields fields(body);
-  TRY_OK(fields.allow_only({"creators", "code_required", "max_days", "uploads"}));
-  if (body.empty()) return invalid("Give at least one of creators, code_required, max_days and uploads.");
-  links::RuleChange out;
-  if (body.contains("creators")) {
-    TRY(const std::string creators, fields.required_text("creators"));
-    TRY(out.least_role, links::parse_creators(creators));
-  }
-  for (const auto& [name, flag] : {std::pair("code_required", &out.code_required), std::pair("uploads", &out.uploads)}) {
-    const json::value* const value = body.if_contains(name);
-    if (value != nullptr && !value->is_bool()) return invalid(fmt::format("'{}' must be true or false.", name));
-    if (value != nullptr) *flag = value->get_bool();
-  }
-  if (const json::value* const days = body.if_contains("max_days"); days != nullptr && days->is_null()) {
-    out.max_days = 0;
-  } else if (days != nullptr) {
-    TRY(const auto number, fields.integer("max_days", 1, links::kLinkDaysMax));
-    out.max_days = static_cast<std::uint32_t>(number.value_or(0));
-  }
-  return out;
-}
-
 json::value link_rules_json(const links::DiskRules& disk) {
   json::object out;
   out["creators"] = links::creators_name(disk.rules.least_role());
@@ -132,6 +110,29 @@ task<Outcome<>> renew_zip_rights(const objects::Layer& layer, Request& request) 
 }
 
 }  // namespace
+
+Outcome<links::RuleChange> parse_rule_change(const json::object& body) {
+  const Fields fields(body);
+  TRY_OK(fields.allow_only({"creators", "code_required", "max_days", "uploads"}));
+  if (body.empty()) return invalid("Give at least one of creators, code_required, max_days and uploads.");
+  links::RuleChange out;
+  if (body.contains("creators")) {
+    TRY(const std::string creators, fields.required_text("creators"));
+    TRY(out.least_role, links::parse_creators(creators));
+  }
+  for (const auto& [name, flag] : {std::pair("code_required", &out.code_required), std::pair("uploads", &out.uploads)}) {
+    const json::value* const value = body.if_contains(name);
+    if (value != nullptr && !value->is_bool()) return invalid(fmt::format("'{}' must be true or false.", name));
+    if (value != nullptr) *flag = value->get_bool();
+  }
+  if (const json::value* const days = body.if_contains("max_days"); days != nullptr && days->is_null()) {
+    out.max_days = 0;
+  } else if (days != nullptr) {
+    TRY(const auto number, fields.integer("max_days", 1, links::kLinkDaysMax));
+    out.max_days = static_cast<std::uint32_t>(number.value_or(0));
+  }
+  return out;
+}
 
 task<Outcome<>> list_links(const Service& service, Request& request) {
   CO_TRY(const objects::PageQuery query, request.page_query());

@@ -91,8 +91,8 @@ Route::Handler list_disks, create_disk, get_settings, put_settings, list_members
 Route::Handler leave_disk;
 // access.cc, marks.cc
 Route::Handler get_access, inspect_disk, mark_seen;
-// usage.cc
-Route::Handler get_usage, get_space;
+// usage.cc, losses.cc
+Route::Handler get_usage, get_space, count_disk_losses, count_account_losses;
 // devices.cc
 Route::Handler log_in, list_devices, delete_device;
 // links.cc

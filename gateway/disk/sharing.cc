@@ -211,6 +211,21 @@ task<Outcome<boost::json::object>> Sharing::list(const objects::Call& call) cons
   co_return co_await describe(call, members, *tenant);
 }
 
+task<Outcome<objects::Members>> Sharing::preview(const objects::Call& call, MemberRef member, objects::Role role) const {
+  objects::Members members;
+  if (member.user.empty() && member.group.empty() && member.id.empty()) {
+    member.id = call.identity->id;
+    if (call.bucket.members) members = *call.bucket.members;
+  } else {
+    CO_TRY(members, co_await links_.layer.disks.members(call));
+  }
+  CO_TRY(const iam::TenantPtr tenant, co_await tenant_of(call));
+  CO_TRY(const std::string id, member_id(member, *tenant, role));
+  if (std::ranges::count(members.members(), id, &objects::Member::id) == 0) co_return members;
+  CO_CHECK(set_member_role(members, objects::Member(), id, role, &tenant->data().tenant));
+  co_return members;
+}
+
 task<Outcome<>> Sharing::leave(const objects::Call& call) const {
   CO_TRY(const iam::TenantPtr tenant, co_await tenant_of(call));
   const iam::IdentityPtr who = call.identity;

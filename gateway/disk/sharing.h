@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "gateway/iam/directory.h"
+#include "gateway/links/rules.h"
 #include "gateway/links/service.h"
 
 namespace gabion::gateway::disk {
@@ -25,6 +26,8 @@ inline constexpr s3::ErrorCode kLastManager{"LastManager", 409, "The last manage
 std::string_view role_name(objects::Role role);
 // Ignores case and surrounding spaces. InvalidArgument.
 objects::Outcome<objects::Role> parse_role(std::string_view text);
+// The body of PUT link-rules. InvalidArgument.
+objects::Outcome<links::RuleChange> parse_rule_change(const boost::json::object& body);
 
 // Exactly one of the three names is set. A name is looked up in the disk's tenant; `id` also names a member that has been deleted
 // since.
@@ -43,6 +46,9 @@ class Sharing {
   task<objects::Outcome<boost::json::object>> list(const objects::Call& call) const;
   // Adds a member or changes its role. ROLE_NONE removes it.
   task<objects::Outcome<boost::json::object>> set(const objects::Call& call, MemberRef member, objects::Role role) const;
+  // The members of the whole disk as set() would leave them; nothing is stored. An empty `member` is the caller, who needs no
+  // manager's rights for that.
+  task<objects::Outcome<objects::Members>> preview(const objects::Call& call, MemberRef member, objects::Role role) const;
   // Ends the caller's own membership of the disk or share. kMemberByGroup, kLastManager.
   task<objects::Outcome<>> leave(const objects::Call& call) const;
   // The first enabled users and groups that match the text, as {kind, name, display_name}. For managers.

@@ -2,16 +2,20 @@
 #include <utility>
 #include <vector>
 
+#include "common/text.h"
 #include "gateway/disk/person.h"
 #include "gateway/disk/routes.h"
 #include "gateway/disk/sharing.h"
 #include "gateway/files/space.h"
+#include "gateway/files/unfinished.h"
 #include "gateway/iam/directory.h"
 #include "gateway/links/links.h"
 #include "gateway/links/service.h"
 
 namespace gabion::gateway::disk {
 namespace {
+
+constexpr std::size_t kUploadsShownMax = 100;
 
 void add_quota(json::object& out, std::string_view name, const std::optional<Quota>& quota) {
   if (!quota) return;
@@ -33,6 +37,26 @@ task<Outcome<json::array>> describe_holdings(const Service& service, const Reque
     name_person(item, "owner", tenant.get(), holding.record.home_of());
   }
   co_return out;
+}
+
+json::object describe_unfinished(const std::vector<files::UnfinishedUpload>& uploads, const iam::TenantView* tenant) {
+  std::uint64_t bytes = 0;
+  json::array largest;
+  for (const files::UnfinishedUpload& each : uploads) {
+    bytes += each.bytes;
+    if (largest.size() == kUploadsShownMax) continue;
+    json::object& item = largest.emplace_back(json::object()).get_object();
+    item["path"] = each.upload.key();
+    item["upload"] = each.upload.id();
+    item["bytes"] = each.bytes;
+    item["last_active"] = iso_date(each.last_active);
+    if (each.upload.attributes().has_arrived_in()) {
+      item["visitor"] = true;
+    } else {
+      name_person(item, "author", tenant, each.upload.attributes().writer());
+    }
+  }
+  return {{"bytes", bytes}, {"count", uploads.size()}, {"largest", std::move(largest)}};
 }
 
 }  // namespace
@@ -79,6 +103,9 @@ task<Outcome<>> get_space(const Service& service, Request& request) {
   add("files", use.files);
   add("versions", use.versions);
   add("trash", use.trash);
+  CO_TRY(const auto uploads, co_await files::find_unfinished(service.layer, request, top));
+  const iam::TenantPtr tenant = service.links.service().directory.tenant(request.bucket.record.owner());
+  body["uploads"] = describe_unfinished(uploads, tenant.get());
   co_return co_await request.respond(std::move(body));
 }
 

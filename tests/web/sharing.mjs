@@ -194,6 +194,7 @@ async function members() {
   assert.deepEqual([await (await homeOf(bob)).text("plan.txt"), await team.names("")], ["plan", []]);
 
   await button(owner, "Remove bob").click();
+  await button(owner, "Remove").click();
   await owner.getByLabel("Role of bob").waitFor({ state: "detached" });
   await page.reload();
   await see(page, "It is not shared with you");
@@ -236,6 +237,7 @@ async function sharedFolder() {
   await see(dialog(owner), "Work/Trip 旅行/");
   await inspect(owner, "share-all-members");
   await button(owner, "Remove bob").click();
+  await button(owner, "Remove").click();
   await owner.getByLabel("Role of bob").waitFor({ state: "detached" });
   await page.getByRole("link", { name: "Shared with me" }).first().click();
   await see(page, "Nothing is shared with you");
@@ -312,7 +314,9 @@ async function linkRules() {
   await dialog(owner).getByLabel("Require an access code").check();
   await dialog(owner).getByLabel("Allow upload links").uncheck();
   await inspect(owner, "share-rules");
-  await submit(owner, "Save");
+  await button(owner, "Save").click();
+  await see(owner, "1 link will stop working");
+  await button(owner, "Change the rules").click();
   await see(owner, "The link rules of the disk forbid it");
 
   await button(page, "Create link").click();

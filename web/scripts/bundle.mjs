@@ -12,7 +12,7 @@ import { gzipSync } from "node:zlib";
 import { build } from "esbuild";
 
 const FIRST_LOAD_MAX = 100_000;
-const TOTAL_MAX = 345_000;
+const TOTAL_MAX = 360_000;
 const APP = "src/app/main.tsx";
 const LINK = "src/link/main.tsx";
 const ICON = "src/app/icon.svg";

@@ -246,11 +246,19 @@ def recovery(_tenant, disk):
     check_equal(disk.trash(), [], "the emptied trash")
 
 
-def space_and_sync(_tenant, disk):
+def space_and_sync(tenant, disk):
     for data in (b"1", b"22"):
         for name in ("a", "b"):
             succeeds(disk.s3.put(disk.name, name, data))
+    succeeds(disk.s3.request("POST", f"/{disk.name}/unfinished", [("uploads", "")]))
     check_equal(disk.must("GET", "space")["versions"]["bytes"], 2, "the earlier versions")
+    nothing = {"links": 0, "shares": 0}
+    tenant.user("lou")
+    tenant.iam("CreateGroup", GroupName="lookers")
+    roles = [{"role": "none", **member} for member in ({"user": "lou"}, {"group": "lookers"}, {"id": "none"})]
+    for change in ({"nodes": ["root"], "paths": ["a"]}, {"link_rules": {"uploads": False}}, *roles):
+        check_equal(disk.must("POST", "losses", change), nothing, f"the losses by {change}")
+    check_equal(parsed(tenant.api.call("GET", "losses", user="nobody", group="none", key="none")), nothing, "those of an account")
     for query in ({"path": "a"}, {"all": "true"}):
         check_equal(disk.must("DELETE", "history", **query), {"erased": 1}, f"the versions erased by {query}")
     pieces = disk.must("GET", "outline", path="a", revision=disk.entry("a")["revision"], offset=1)["pieces"]

@@ -2,10 +2,13 @@
 
 import base64
 import os
+from urllib.parse import quote
 
-from disk_api import digest, failure, put_operation
+from disk_api import digest, failure, parsed, put_operation
 from disk_tenant import Tenant, run_cases, succeeds
+from link_visitor import new_link
 from outcome import check, check_equal, run_test, wait_until
+from s3 import xml_text
 from server import Server
 
 SIZE = 100_000
@@ -98,7 +101,7 @@ def a_manager_frees_each_part(tenant, disk):
     limit(tenant, disk, 7.5)
 
     def space():
-        return [each["bytes"] // SIZE for each in disk.must("GET", "space").values()]
+        return [disk.must("GET", "space")[part]["bytes"] // SIZE for part in ("files", "versions", "trash")]
     check_equal((save(disk, "a", b"more"), space()), ("QuotaExceeded", [2, 3, 2]), "files, versions and trash without a minimum")
     check_equal((disk.must("DELETE", "history", path="a")["erased"], space()), (2, [2, 1, 2]), "after erasing a file's versions")
     check_equal((disk.must("DELETE", "history", all="true")["erased"], space()), (1, [2, 0, 2]), "after erasing all versions")
@@ -106,6 +109,39 @@ def a_manager_frees_each_part(tenant, disk):
     check_equal((save(disk, "a", b"more"), space()), ("", [2, 1, 0]), "after emptying the trash")
     tenant.admin("disk", "set", disk.name, "--min-history-days", "3")
     check_equal(disk.must("GET", "settings"), {"history_days": 30, "min_history_days": 3}, "the settings")
+
+
+def unfinished_uploads(tenant, disk):
+    una = tenant.user("una").disk(disk.name)
+    disk.share("editor", user="una")
+    disk.fill({"Inbox/a": b""})
+    limit(tenant, una, 5, "--user", "una")
+    visitor = new_link(tenant.server, una, "Inbox", "upload")
+
+    def begin(size):
+        return una.s3.request("POST", f"/{disk.name}/own", [("uploads", "")], headers={"x-gabion-size": str(size)})
+
+    def listed(**query):
+        return disk.must("GET", "space", **query)["uploads"]
+    check_equal([begin(size).error_code() for size in (6 * SIZE, "much")], ["QuotaExceeded", "InvalidArgument"], "a size")
+    check_equal(failure(visitor.request("POST", "uploads", name="film", size=6 * SIZE))[1], "QuotaExceeded", "a visitor's size")
+    check_equal(listed()["count"], 0, "the uploads after the refusals")
+    ticket = parsed(visitor.request("POST", "uploads", name="film", size=3 * SIZE))["upload"]
+    parsed(visitor.request("PUT", "parts", bytes(3 * SIZE), upload=ticket, number=1))
+    own = [("uploadId", xml_text(succeeds(begin(2 * SIZE)).body, "UploadId")), ("partNumber", "1")]
+    succeeds(una.s3.request("PUT", f"/{disk.name}/own", own, body=bytes(2 * SIZE)))
+
+    uploads = listed()
+    check_equal([(each["bytes"] // SIZE, each.get("visitor"), each.get("author")) for each in uploads["largest"]],
+                [(3, True, None), (2, None, "una")], "the unfinished uploads")
+    check_equal((uploads["bytes"], listed(path="Inbox")["bytes"]), (5 * SIZE, 3 * SIZE), "their size, and that in a folder")
+    reader = tenant.user("rita").disk(disk.name)
+    disk.share("reader", user="rita")
+    check_equal(reader.must("GET", "space")["uploads"]["largest"], [], "what a reader sees of them")
+    check_equal(save(una, "file", b"text"), "QuotaExceeded", "a save while they fill the quota")
+    abandoned = uploads["largest"][0]
+    succeeds(una.s3.request("DELETE", quote(f"/{disk.name}/{abandoned['path']}"), [("uploadId", abandoned["upload"])]))
+    check_equal(save(una, "file", b"text"), "", "a save after the visitor's upload was discarded")
 
 
 def versions_are_thinned(tenant, disk):
@@ -125,7 +161,7 @@ def versions_are_thinned(tenant, disk):
 def body(directory):
     with Server(directory / "server", drives=1) as server:
         run_cases(Tenant(server, "acme"), [attributes_cost_nothing, a_thief_cannot_erase_history,
-                                           a_user_makes_room_with_own_versions, a_manager_frees_each_part])
+                                           a_user_makes_room_with_own_versions, a_manager_frees_each_part, unfinished_uploads])
     with Server(directory / "ageing", drives=1, arguments=["--lifecycle-day", "1", "--lifecycle-interval", "1"]) as server:
         run_cases(Tenant(server, "acme"), [versions_are_thinned])
 

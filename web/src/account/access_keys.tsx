@@ -2,6 +2,7 @@ import { Plus } from "lucide";
 import { iam, iamList } from "../api/iam";
 import { server } from "../api/session";
 import { xmlText } from "../api/xml";
+import { AccountLosses } from "../files/losses";
 import { Badge, Button, Card, common, confirm, Copyable, Dialog, formatDate, formatRelative, Menu, Notice } from "../kit";
 import { openDialog, Table, useLoad } from "../kit";
 import { WithEndpoint } from "./endpoint";
@@ -75,7 +76,12 @@ export function AccessKeys({ user, except = [] }: { user?: string; except?: stri
       run: () =>
         confirm({
           title: t("deleteKey", { id }),
-          body: t("deleteKeyHint"),
+          body: (
+            <>
+              <p>{t("deleteKeyHint")}</p>
+              <AccountLosses of={{ key: id }} />
+            </>
+          ),
           submit: common("delete"),
           danger: true,
           action: () => call("DeleteAccessKey", { AccessKeyId: id }),

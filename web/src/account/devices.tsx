@@ -1,5 +1,6 @@
 import { Plus } from "lucide";
 import { disk } from "../api/disk";
+import { AccountLosses } from "../files/losses";
 import type * as Disk from "../generated/disk";
 import { Button, Card, common, confirm, formatDate, formatRelative, type Load, Loaded, Name, Table } from "../kit";
 import { t } from "./texts";
@@ -20,7 +21,12 @@ export function Devices({ list }: { list: Load<Listing["devices"]> }) {
   const askToRevoke = (id: string, name: string) =>
     void confirm({
       title: t("revokeDevice", { name }),
-      body: t("revokeDeviceHint"),
+      body: (
+        <>
+          <p>{t("revokeDeviceHint")}</p>
+          <AccountLosses of={{ key: id }} />
+        </>
+      ),
       submit: t("revoke"),
       danger: true,
       action: () => disk("DELETE", "devices", { query: { id } }).finally(list.reload),

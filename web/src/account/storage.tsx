@@ -11,7 +11,15 @@ import { t } from "./texts";
 
 const LARGEST_SHOWN = 100;
 
-function Amount({ label, bytes, quota, store }: { label: string; store?: DiskStore; bytes?: number; quota?: Disk.Quota }) {
+interface AmountProps {
+  label: string;
+  store?: DiskStore;
+  bytes?: number;
+  quota?: Disk.Quota;
+  changed?: () => void;
+}
+
+function Amount({ label, bytes, quota, store, changed }: AmountProps) {
   const fill = quota && (quota.bytes ? quota.used / quota.bytes : 1);
   return (
     <div class="stack tight">
@@ -24,12 +32,13 @@ function Amount({ label, bytes, quota, store }: { label: string; store?: DiskSto
         </span>
         {store && (
           <Button
-            kind="quiet"
             small
             icon={ChartPie}
-            label={t("spaceOf", { name: label })}
-            onClick={() => void showSpace(store)}
-          />
+            label={files("spaceOf", { name: label })}
+            onClick={() => void showSpace(store).then(changed)}
+          >
+            {files("space")}
+          </Button>
         )}
       </div>
       {fill !== undefined && (
@@ -67,7 +76,13 @@ async function loadUsage(signal: AbortSignal) {
   return { ...usage, disks };
 }
 
-function Amounts({ disks, held = [], user_quota, tenant_quota }: Awaited<ReturnType<typeof loadUsage>>) {
+function Amounts({
+  disks,
+  held = [],
+  user_quota,
+  tenant_quota,
+  changed,
+}: Awaited<ReturnType<typeof loadUsage>> & { changed: () => void }) {
   const hasQuota = !!user_quota || !!tenant_quota || disks.some(({ quota }) => quota);
   if (disks.length === 0 && !hasQuota) {
     return (
@@ -92,7 +107,7 @@ function Amounts({ disks, held = [], user_quota, tenant_quota }: Awaited<ReturnT
         .sort((a, b) => b.bytes - a.bytes)
         .slice(0, LARGEST_SHOWN)
         .map(({ name, bytes, quota, store }) => (
-          <Amount key={name} label={store.title} {...{ bytes, quota, store }} />
+          <Amount key={name} label={store.title} {...{ bytes, quota, store, changed }} />
         ))}
       {disks.length > LARGEST_SHOWN && <p class="muted small">{t("moreDisks", { count: disks.length - LARGEST_SHOWN })}</p>}
       <p class="muted small">{t(hasQuota ? "quotaHint" : "sizesHint")}</p>
@@ -104,7 +119,7 @@ export function Storage() {
   const usage = useLoad(loadUsage, []);
   return (
     <Card title={t("storage")}>
-      <Loaded of={usage}>{(data) => <Amounts {...data} />}</Loaded>
+      <Loaded of={usage}>{(data) => <Amounts {...data} changed={usage.reload} />}</Loaded>
     </Card>
   );
 }

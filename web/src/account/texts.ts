@@ -19,7 +19,6 @@ export const t = defineTexts({
 
   storage: ["Storage", "存储空间"],
   usedOf: ["{used} of {quota}", "已用 {used}，共 {quota}"],
-  spaceOf: ["Space of {name}", "“{name}”的空间"],
   userQuota: ["Your quota", "你的配额"],
   held: ["Where your quota is used", "配额的使用位置"],
   diskSizes: ["Size of each disk", "各网盘的大小"],
@@ -33,7 +32,10 @@ export const t = defineTexts({
   ],
   tenantQuota: ["Quota of all users", "所有用户的总配额"],
   sizesHint: ["Without earlier versions and the trash.", "不含历史版本和回收站。"],
-  quotaHint: ["Quotas also count earlier versions and the trash.", "配额也包含历史版本和回收站。"],
+  quotaHint: [
+    "Quotas also count earlier versions, the trash and unfinished uploads.",
+    "配额也包含历史版本、回收站和未完成的上传。",
+  ],
   moreDisks: ["And {count} smaller disk.|And {count} smaller disks.", "另有 {count} 个较小的网盘。"],
   noDisks: ["No disks yet", "还没有网盘"],
   noDisksHint: ["The space that your files take appears here.", "文件占用的空间会显示在这里。"],

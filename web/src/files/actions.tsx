@@ -24,11 +24,10 @@ import { download } from "./download";
 import { rethrow } from "./errors";
 import { favoriteAction } from "./favorites";
 import type { Action } from "./list";
+import { acceptsLosses, DiskLosses } from "./losses";
 import { askForName } from "./name_dialog";
 import { openPreview } from "./preview_address";
 import { describe, report } from "./report";
-import { Rewind } from "./rewind";
-import { showSize } from "./space";
 import { type Item, mayArrange, parentPath, type Store } from "./store";
 import { t } from "./texts";
 import { Versions } from "./versions";
@@ -84,6 +83,8 @@ export class Actions {
       const title = t("deleteTitle", { what: describe(items) });
       return void confirm({ title, body: t("deleteBody"), submit: common("delete"), danger: true, action });
     }
+    const question = { title: t("deleteTitle", { what: describe(items) }), submit: common("delete"), hint: t("backWithRestore") };
+    if (!(await acceptsLosses(disk.name, { nodes: items.map(({ id }) => id) }, question))) return;
     report("trashed", items, await removing(), async (removed) => {
       const entries = removed.map((item) => ({ ...item, revision: "" }));
       report("restored", entries, await disk.restore(entries).finally(this.changed));
@@ -102,7 +103,9 @@ export class Actions {
 
   private size(folder: Item): Action | undefined {
     const { disk } = this;
-    return disk && folder.folder ? { label: t("showSize"), icon: ChartPie, run: () => void showSize(disk, folder) } : undefined;
+    if (!disk || !folder.folder) return undefined;
+    const run = async () => void (await import("./space")).showSize(disk, folder);
+    return { label: t("showSize"), icon: ChartPie, run };
   }
 
   private activity(folder: Item): Action | undefined {
@@ -118,7 +121,10 @@ export class Actions {
   private rewind(folder: Item): Action | undefined {
     const store = this.disk;
     if (!store?.writable || store.share) return undefined;
-    const run = () => void openDialog((close) => <Rewind {...{ store, folder }} onClose={close} />);
+    const run = async () => {
+      const { Rewind } = await import("./rewind");
+      void openDialog((close) => <Rewind {...{ store, folder }} onClose={close} />);
+    };
     return { label: t("rewind"), icon: RewindIcon, run };
   }
 
@@ -179,7 +185,12 @@ async function leave(disk: DiskStore) {
   const action = () => disk.call("DELETE", "membership");
   const question = {
     title: t("leaveTitle", { name: disk.title }),
-    body: t("leaveBody"),
+    body: (
+      <>
+        <p>{t("leaveBody")}</p>
+        {!disk.share && <DiskLosses disk={disk.name} change={{ role: "none" }} hint={t("endsForGood")} />}
+      </>
+    ),
     submit: t("leave"),
     danger: true,
     action,

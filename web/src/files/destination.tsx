@@ -7,6 +7,7 @@ import { listBuckets } from "./bucket_store";
 import { MovePlan } from "./disk_moves";
 import { DiskStore } from "./disk_store";
 import { useListing, useSorted } from "./listing";
+import { DiskLosses } from "./losses";
 import { askForName } from "./name_dialog";
 import { describe, report } from "./report";
 import { claimName, type Item, mayArrange, parentPath, type Store } from "./store";
@@ -125,6 +126,7 @@ export function Destination({ action, from, disks, items, onClose }: Props) {
         </div>
       </div>
       {across && (isPlanning ? <Loading /> : <MovePlan of={plan} />)}
+      {across && <DiskLosses disk={from.name} change={{ nodes: items.map(({ id }) => id) }} />}
     </FormDialog>
   );
 }

@@ -3,6 +3,7 @@ import type * as Disk from "../generated/disk";
 import { Badge, common, FormDialog, Name, Notice, Table, TextField, toast } from "../kit";
 import type { DiskStore } from "./disk_store";
 import { failure, hasCode } from "./errors";
+import { DiskLosses } from "./losses";
 import { reportFailures } from "./report";
 import type { Item } from "./store";
 import { t } from "./texts";
@@ -21,7 +22,7 @@ export function Rewind({ store, folder, onClose }: { store: DiskStore; folder: I
   const [preview, setPreview] = useState<{ time: string; report: Report } | undefined>(undefined);
   const plan = preview?.time === time ? preview.report : undefined;
   const complete = plan?.total === plan?.changes.length;
-  const deletions = plan?.changes.filter(({ action }) => action === "delete").length ?? 0;
+  const deleted = plan?.changes.filter(({ action }) => action === "delete").map(({ path }) => path) ?? [];
 
   const rewind = (body: object) =>
     store.call<Report>("POST", "rewind", { body: { node: folder.id, ...body } }).catch((error: unknown) => {
@@ -58,8 +59,11 @@ export function Rewind({ store, folder, onClose }: { store: DiskStore; folder: I
         value={time}
         onChange={setTime}
       />
-      {deletions > 0 && (
-        <Notice tone="warning">{t(complete ? "rewindDeletes" : "rewindDeletesMore", { count: deletions })}</Notice>
+      {deleted.length > 0 && (
+        <>
+          <Notice tone="warning">{t(complete ? "rewindDeletes" : "rewindDeletesMore", { count: deleted.length })}</Notice>
+          <DiskLosses disk={store.name} change={{ paths: deleted }} hint={t("backWithRestore")} />
+        </>
       )}
       {plan && (
         <div class="rewind-plan">

@@ -3,11 +3,12 @@ import { Button, common, confirm, Dialog, Facts, formatBytes, Loaded, navigate, 
 import type { DiskStore } from "./disk_store";
 import type { Item } from "./store";
 import { t } from "./texts";
+import { askToDiscard, UnfinishedList } from "./unfinished";
 
 type Part = keyof Disk.Space;
 
-const PARTS = ["files", "versions", "trash"] as const;
-const LABELS = { files: "spaceFiles", versions: "spaceVersions", trash: "trash" } as const;
+const PARTS = ["files", "versions", "trash", "uploads"] as const;
+const LABELS = { files: "spaceFiles", versions: "spaceVersions", trash: "trash", uploads: "spaceUploads" } as const;
 
 function Space({ disk, onClose }: { disk: DiskStore; onClose: () => void }) {
   const space = useLoad((signal) => disk.call<Disk.Space>("GET", "space", { signal }), []);
@@ -23,7 +24,16 @@ function Space({ disk, onClose }: { disk: DiskStore; onClose: () => void }) {
     onClose();
     navigate(disk.href({ path: "" }));
   };
+  const unfinished = { disk, uploads: space.data?.uploads.largest ?? [], changed: space.reload };
   const action = (part: Part, { count }: Disk.Amount) => {
+    if (count === 0) return undefined;
+    if (part === "uploads") {
+      return (
+        <Button small onClick={() => askToDiscard(unfinished)}>
+          {t("discardAll")}
+        </Button>
+      );
+    }
     if (part === "files") {
       return (
         <Button small onClick={showFiles}>
@@ -37,7 +47,7 @@ function Space({ disk, onClose }: { disk: DiskStore; onClose: () => void }) {
         : (["history", "eraseVersions", "eraseVersionsTitle"] as const);
     return (
       disk.managed && (
-        <Button small disabled={count === 0} onClick={() => erase(route, t(title, { name: disk.title }))}>
+        <Button small onClick={() => erase(route, t(title, { name: disk.title }))}>
           {t(label)}
         </Button>
       )
@@ -59,7 +69,10 @@ function Space({ disk, onClose }: { disk: DiskStore; onClose: () => void }) {
           />
         )}
       </Loaded>
-      <p class="muted small">{t(disk.managed ? "spaceHint" : "spaceAskHint")}</p>
+      {unfinished.uploads.length > 0 && <UnfinishedList {...unfinished} />}
+      <p class="muted small">
+        {t("spaceHint")} {!disk.managed && !!(space.data?.versions.count || space.data?.trash.count) && t("spaceAskHint")}
+      </p>
     </Dialog>
   );
 }

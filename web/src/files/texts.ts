@@ -115,15 +115,32 @@ export const t = defineTexts({
     "存储桶没有回收站。除非已开启版本控制，否则删除后无法恢复。文件夹会连同其内容一起删除。",
   ],
 
+  linksEnd: ["{count} link will stop working.|{count} links will stop working.", "{count} 个链接将失效。"],
+  sharesEnd: [
+    "{count} share with a user or group will end.|{count} shares with users or groups will end.",
+    "与用户或用户组的 {count} 项共享将终止。",
+  ],
+  backWithRestore: ["Restoring from the trash undoes this.", "从回收站恢复后即可还原。"],
+  endsForGood: ["Giving the role back does not undo this.", "即使恢复该角色，也无法还原。"],
+
   author: ["Author", "作者"],
   space: ["Space", "空间"],
   spaceOf: ["Space of {name}", "“{name}”的空间"],
   spaceFiles: ["Files", "文件"],
   spaceVersions: ["Earlier versions", "历史版本"],
-  spaceHint: ["All three count towards the quota.", "这三项都计入配额。"],
-  spaceAskHint: [
-    "All three count towards the quota. A manager of the disk can erase versions and the trash.",
-    "这三项都计入配额。网盘管理员可以清除历史版本和回收站。",
+  spaceUploads: ["Unfinished uploads", "未完成的上传"],
+  spaceHint: [
+    "All of these count towards the quota. A deleted file counts until it leaves the trash.",
+    "以上各项都计入配额。已删除的文件在离开回收站之前仍然计入。",
+  ],
+  spaceAskHint: ["Ask a manager of the disk to erase what is no longer needed.", "请让网盘的管理者清除不再需要的内容。"],
+  lastActive: ["last active {time}", "最后活动：{time}"],
+  discard: ["Discard", "丢弃"],
+  discardAll: ["Discard all", "全部丢弃"],
+  discardTitle: ["Discard {count} unfinished upload?|Discard {count} unfinished uploads?", "丢弃 {count} 个未完成的上传？"],
+  discardBody: [
+    "An upload that is still running fails, and must start from the beginning. No file is deleted.",
+    "仍在进行的上传会失败，必须从头开始。不会删除任何文件。",
   ],
   showFiles: ["Show files", "查看文件"],
   eraseVersions: ["Erase versions", "清除历史版本"],
@@ -180,7 +197,10 @@ export const t = defineTexts({
   emptyTrashTitle: ["Empty the trash of {name}?", "清空 {name} 的回收站？"],
   erase: ["Delete forever", "彻底删除"],
   eraseTitle: ["Delete {what} forever from {name}?", "从“{name}”中彻底删除 {what}？"],
-  eraseBody: ["All earlier versions are erased too. This cannot be undone.", "所有历史版本也会一并清除，且无法恢复。"],
+  eraseBody: [
+    "The deleted files are erased with their earlier versions. Other files keep theirs. This cannot be undone.",
+    "这些已删除的文件及其历史版本将被清除，其他文件的历史版本不受影响。此操作无法撤销。",
+  ],
 
   disks: ["Shared disks", "共享网盘"],
   disksHint: [
@@ -247,8 +267,8 @@ export const t = defineTexts({
   leave: ["Leave", "退出共享"],
   leaveTitle: ["Leave {name}?", "退出 {name} 的共享？"],
   leaveBody: [
-    "You lose access, and your links to it stop working. Files that you added stay there, and still count towards your quota.",
-    "你将失去访问权限，你为其创建的链接也将失效。你添加的文件会保留，并仍计入你的配额。",
+    "You lose access. Files that you added stay there, and still count towards your quota.",
+    "你将失去访问权限。你添加的文件会保留，并仍计入你的配额。",
   ],
   showSize: ["Show size", "查看大小"],
   sizeOf: ["Size of {name}", "{name} 的大小"],

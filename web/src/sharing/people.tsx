@@ -2,9 +2,10 @@
 import { User, Users, X } from "lucide";
 import { useRef, useState } from "preact/hooks";
 import type { DiskStore } from "../files/disk_store";
+import { acceptsLosses, type Change, DiskLosses } from "../files/losses";
 import { t as filesText } from "../files/texts";
 import type * as Disk from "../generated/disk";
-import { attempt, Button, Form, Icon, Name, Select, TextField, useLoad } from "../kit";
+import { attempt, Button, common, confirm, Form, Icon, Name, Select, TextField, useLoad } from "../kit";
 import { sleep } from "../kit/concurrency";
 import { t } from "./texts";
 
@@ -27,6 +28,12 @@ function roleOptions(node?: string) {
 function nameOf({ name, display_name, departed }: Partial<Disk.Member>) {
   const shown = display_name ?? name ?? t("deletedItem");
   return departed ? filesText("departed", { name: shown }) : shown;
+}
+
+/** Only members of the whole disk make links. */
+async function acceptsRole({ disk, node }: Props, name: string, change: Change) {
+  const question = { title: t("changeRoleTitle", { name }), submit: t("changeRole"), hint: filesText("endsForGood") };
+  return !!node || acceptsLosses(disk.name, change, question);
 }
 
 /** Display names need not be unique, so the name for signing in stands beside them. */
@@ -62,6 +69,9 @@ export function AddMember({ disk, node, changed }: Props) {
     const found = await find();
     const [person, ...others] = chosen ? [chosen] : found.filter(isTyped);
     if (!person || others.length > 0) throw new Error(found.length > 0 ? t("chooseOne") : t("nobodyNamed", { name }));
+    // Adding a member again changes the role. A user without an id has never signed in.
+    const known = person.kind === "group" ? { group: person.name } : person.id && { id: person.id };
+    if (known && !(await acceptsRole({ disk, node, changed }, nameOf(person), { ...known, role }))) return;
     await disk.call("PUT", "members", { body: { [person.kind]: person.id ?? person.name, role, node } }).finally(changed);
     setTyped({ text: "" });
   };
@@ -97,12 +107,24 @@ export function MemberRow({
   notes,
   fixed,
 }: Props & { member: Disk.Member; notes?: string[]; fixed?: boolean }) {
-  const put = (role: Disk.Role) =>
-    disk
-      .call("PUT", "members", { body: { [member.kind]: member.kind === "user" ? member.id : member.name, role, node } })
-      .finally(changed);
-  const remove = () => disk.call("DELETE", "members", { query: { id: member.id, node } }).finally(changed);
   const name = nameOf(member);
+  const put = async (role: Disk.Role) => {
+    if (!(await acceptsRole({ disk, node, changed }, name, { id: member.id, role }))) return;
+    await disk.call("PUT", "members", { body: { [member.kind]: member.kind === "user" ? member.id : member.name, role, node } });
+  };
+  const remove = () =>
+    void confirm({
+      title: t("removeMemberTitle", { name }),
+      body: (
+        <>
+          <p>{t(node ? "removeShareBody" : "removeMemberBody", { name })}</p>
+          {!node && <DiskLosses disk={disk.name} change={{ id: member.id, role: "none" }} hint={filesText("endsForGood")} />}
+        </>
+      ),
+      submit: common("remove"),
+      danger: true,
+      action: () => disk.call("DELETE", "members", { query: { id: member.id, node } }).finally(changed),
+    });
   return (
     <li>
       <Who person={member} notes={notes} />
@@ -116,7 +138,7 @@ export function MemberRow({
           hideLabel
           value={member.role}
           options={roleOptions(node)}
-          onChange={(role) => void attempt(() => put(role))}
+          onChange={(role) => void attempt(() => put(role).finally(changed))}
         />
       )}
       {!fixed && <Button kind="quiet" icon={X} label={t("removeMember", { name })} onClick={remove} />}

@@ -1,6 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type { DiskStore } from "../files/disk_store";
+import { acceptsLosses } from "../files/losses";
 import type * as Disk from "../generated/disk";
 import { Checkbox, common, Dialog, FormDialog, Loaded, Notice, Select, TextField, toast, useLoad } from "../kit";
 import { t } from "./texts";
@@ -39,8 +40,11 @@ function RulesForm({ disk, title, onClose, rules }: Props & { rules: Rules }) {
   const [uploads, setUploads] = useState(rules.uploads);
   const onSubmit = async () => {
     const body = { creators, code_required: codeRequired, max_days: days ? Number(days) : null, uploads };
+    const question = { title: t("changeRulesTitle"), submit: t("changeRules"), hint: t("rulesHint") };
+    if (!(await acceptsLosses(disk.name, { link_rules: body }, question))) return false;
     await disk.call("PUT", "link-rules", { body });
     toast(common("saved"));
+    return true;
   };
   return (
     <FormDialog {...{ title, onClose, onSubmit }} submit={common("save")}>

@@ -1,6 +1,7 @@
 // Who may use a bucket: its policy, and the block on public access.
 import { Pencil, Plus, Trash2 } from "lucide";
 import { xmlText } from "../../api/xml";
+import { lossesIn, LossNotice } from "../../files/losses";
 import { Button, Card, Checkbox, Form, Loaded, Notice, attempt, common, confirm, toast, useDraft, useLoad } from "../../kit";
 import { PolicyText, editPolicy } from "../policy_editor";
 import { orElse } from "../shared";
@@ -65,9 +66,14 @@ export function BucketPolicy({ bucket, onChange }: Props) {
 const SWITCHES = ["BlockPublicPolicy", "RestrictPublicBuckets", "BlockPublicAcls", "IgnorePublicAcls"] as const;
 type Block = Record<(typeof SWITCHES)[number], boolean>;
 
-function BlockForm({ bucket, block, onChange }: Props & { block: Block }) {
+const stopsLinks = (block: Block) => block.IgnorePublicAcls || block.RestrictPublicBuckets;
+
+function BlockForm({ bucket, disk, block, onChange }: Props & { disk: boolean; block: Block }) {
   const [draft, bind] = useDraft(block);
   const save = async () => {
+    const links = disk && stopsLinks(draft) ? (await lossesIn(bucket, { nodes: ["root"] })).links : 0;
+    const question = { title: t("block"), body: <LossNotice links={links} shares={0} />, submit: common("save"), danger: true };
+    if (links > 0 && !(await confirm(question))) return;
     const fields = SWITCHES.map((name) => field(name, draft[name]));
     await writeSetting(bucket, "publicAccessBlock", element("PublicAccessBlockConfiguration", ...fields));
     toast(common("saved"));
@@ -84,7 +90,7 @@ function BlockForm({ bucket, block, onChange }: Props & { block: Block }) {
   );
 }
 
-export function PublicAccessBlock({ bucket, onChange }: Props) {
+export function PublicAccessBlock({ bucket, disk, onChange }: Props & { disk: boolean }) {
   const loaded = useLoad(
     async (signal) => {
       const root = await readXml(bucket, "publicAccessBlock", signal);
@@ -94,7 +100,7 @@ export function PublicAccessBlock({ bucket, onChange }: Props) {
   );
   return (
     <Card title={t("block")} subtitle={t("blockHint")}>
-      <Loaded of={loaded}>{(block) => <BlockForm {...{ bucket, block, onChange }} />}</Loaded>
+      <Loaded of={loaded}>{(block) => <BlockForm {...{ bucket, disk, block, onChange }} />}</Loaded>
     </Card>
   );
 }

@@ -2,6 +2,7 @@ import { FolderOpen, Trash2 } from "lucide";
 import { WithEndpoint } from "../../account/endpoint";
 import { bucketUsage, s3 } from "../../api/s3";
 import { server } from "../../api/session";
+import { DiskLosses } from "../../files/losses";
 import { Button, Card, Copyable, Facts, Loaded, Notice, Page, Stat } from "../../kit";
 import { common, confirm, formatBytes, formatNumber, href, navigate, toast, useLoad } from "../../kit";
 import { LimitsCard } from "../limits";
@@ -16,12 +17,17 @@ import { Replication } from "./replication";
 import { t } from "./texts";
 import { UnfinishedUploads } from "./unfinished";
 
-async function deleteBucket(name: string) {
+async function deleteBucket(name: string, disk: boolean) {
   const action = () => explained(s3("DELETE", name), { BucketNotEmpty: t("notEmpty") });
   if (
     !(await confirm({
       title: shared("deleteNamed", { name }),
-      body: t("deleteHint"),
+      body: (
+        <>
+          <p>{t("deleteHint")}</p>
+          {disk && <DiskLosses disk={name} change={{ nodes: ["root"] }} />}
+        </>
+      ),
       submit: common("delete"),
       danger: true,
       action,
@@ -54,7 +60,7 @@ export function BucketPage({ name }: { name: string }) {
       <Button icon={FolderOpen} href={href([bucket.data.disk ? "disks" : "buckets", name])}>
         {t("browse")}
       </Button>
-      <Button icon={Trash2} onClick={() => void deleteBucket(name)}>
+      <Button icon={Trash2} onClick={() => void deleteBucket(name, bucket.data!.disk)}>
         {t("deleteBucket")}
       </Button>
     </>
@@ -97,7 +103,7 @@ export function BucketPage({ name }: { name: string }) {
             <Sections
               sections={[
                 ["general", t("general"), general],
-                ["access", t("access"), [<BucketPolicy {...access} />, <PublicAccessBlock {...access} />]],
+                ["access", t("access"), [<BucketPolicy {...access} />, <PublicAccessBlock {...access} disk={disk} />]],
                 ["lifecycle", t("lifecycle"), <Lifecycle bucket={name} disk={disk} />],
                 ["cors", t("cors"), <Cors bucket={name} />],
                 !disk && ["replication", t("replication"), <Replication bucket={name} />],

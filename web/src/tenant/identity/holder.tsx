@@ -2,6 +2,7 @@
 import { Plus, Trash2 } from "lucide";
 import type { ComponentChildren, ComponentType } from "preact";
 import { useState } from "preact/hooks";
+import { AccountLosses } from "../../files/losses";
 import { Button, Checkbox, type Column, CopyButton, Empty, FormDialog, type IconNode, Loaded, Page, Select } from "../../kit";
 import { common, confirm, navigate, openDialog, toast, useLoad } from "../../kit";
 import { LinkTo, Listing, caller, createdColumn, pageOf } from "../shared";
@@ -86,7 +87,7 @@ export function DeleteButton({
 }: {
   part: string;
   name: string;
-  body: string;
+  body: ComponentChildren;
   action: () => Promise<unknown>;
 }) {
   const ask = async () => {
@@ -124,7 +125,17 @@ export function HolderPage({
     <>
       {kind === "User" && caller().may.hand_over && <HandoverButton leaver={entity} reload={loaded.reload} />}
       {kind === "User" && <DisableButton user={entity} reload={loaded.reload} />}
-      <DeleteButton part={part} name={entity.name} body={t(`delete${kind}`)} action={() => deleteHolder(entity)} />
+      <DeleteButton
+        part={part}
+        name={entity.name}
+        body={
+          <>
+            <p>{t(`delete${kind}`)}</p>
+            {kind !== "Role" && <AccountLosses of={{ [kind.toLowerCase()]: entity.id }} />}
+          </>
+        }
+        action={() => deleteHolder(entity)}
+      />
     </>
   );
   return (

@@ -2,6 +2,7 @@
 import { FilePen, Pencil, Plus, Trash2, Unlink, X } from "lucide";
 import { useState } from "preact/hooks";
 import { iam } from "../../api/iam";
+import { AccountLosses } from "../../files/losses";
 import { Badge, Button, Card, Loaded, Menu, type MenuItems, Table, TextField } from "../../kit";
 import { common, confirm, openDialog, useLoad } from "../../kit";
 import { PolicyDialog, editPolicy } from "../policy_editor";
@@ -160,10 +161,15 @@ export function Memberships({ holder }: { holder: Entity }) {
         ),
       action: (name) => iam("AddUserToGroup", membership(holder, name)),
     }).then(loaded.reload);
-  const remove = ({ name, label }: Entity) => {
+  const remove = ({ id, name, label }: Entity) => {
     void confirm({
       title: t("leaveGroup", ofUser ? { user: holder.label, group: label } : { user: label, group: holder.label }),
-      body: t("leaveGroupHint"),
+      body: (
+        <>
+          <p>{t("leaveGroupHint")}</p>
+          <AccountLosses of={ofUser ? { user: holder.id, group: id } : { user: id, group: holder.id }} />
+        </>
+      ),
       submit: common("remove"),
       danger: true,
       action: () => iam("RemoveUserFromGroup", membership(holder, name)),

@@ -1,4 +1,5 @@
 import { iam } from "../../api/iam";
+import { AccountLosses } from "../../files/losses";
 import { Badge, Button, confirm } from "../../kit";
 import type { Entity } from "./accounts";
 import { t } from "./texts";
@@ -19,7 +20,12 @@ export function DisableButton({ user, reload }: { user: Entity; reload: () => vo
   const ask = () =>
     void confirm({
       title: t("disableNamed", { name: user.label }),
-      body: t("disableHint"),
+      body: (
+        <>
+          <p>{t("disableHint")}</p>
+          <AccountLosses of={{ user: user.id }} />
+        </>
+      ),
       submit: t("disable"),
       danger: true,
       action: () => set("Inactive"),
