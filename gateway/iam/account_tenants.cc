@@ -169,7 +169,6 @@ task<Result<void>> Accounts::check_deletable(Context ctx, std::string name) {
 }
 
 task<Result<TenantDeletion>> Accounts::order_deletion(Context ctx, std::string name, TenantDeletion order) {
-  CO_CHECK(co_await check_deletable(ctx, name));
   const Edit mark = [&order](TenantData& data) {
     if (data.tenant.has_deletion()) order = data.tenant.deletion();
     *data.tenant.mutable_deletion() = order;

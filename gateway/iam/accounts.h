@@ -144,7 +144,7 @@ class Accounts {
   task<Result<void>> change_tenant(Context ctx, IdentityPtr by, std::string name, TenantChange change);
   // conflict while the tenant is being deleted.
   task<Result<void>> set_tenant_state(Context ctx, IdentityPtr by, std::string name, TenantState state);
-  // For order_deletion(). conflict below metadata::kLevelHosting.
+  // Before order_deletion(). conflict below metadata::kLevelHosting.
   task<Result<void>> check_deletable(Context ctx, std::string name);
   // Returns the order that counts, which is an earlier one if there is one.
   task<Result<TenantDeletion>> order_deletion(Context ctx, std::string name, TenantDeletion order);

@@ -139,7 +139,7 @@ task<Result<void>> Destroyer::place(Context ctx, Destruction what) {
     if (what.object().empty()) add_keys_of_bucket(what, *keys_.known());
   }
   CO_CHECK(co_await save(ctx, what));
-  if (what.keys_size() == 0 && what.own_size() == 0) co_return Result<void>();
+  if (what.deletes_tenant() || (what.keys_size() == 0 && what.own_size() == 0)) co_return Result<void>();
   CO_CHECK(co_await destroy_keys(ctx, what.keys()));
   CO_CHECK(co_await destroy_keys(ctx, what.own()));
   // Gateways that have not heard of it by then do not serve.
@@ -163,8 +163,10 @@ task<Result<void>> Destroyer::save(Context ctx, const Destruction& what, KeyStor
 // --- Removal ---
 
 task<Result<void>> Destroyer::step(Context ctx) {
+  const auto begun = co_await begin_deletions(ctx);
   CO_CHECK(co_await run_once(ctx));
-  co_return co_await continue_deletions(ctx);
+  CO_CHECK(co_await end_deletions(ctx));
+  co_return begun;
 }
 
 task<Result<bool>> Destroyer::run_once(Context ctx) {
@@ -202,11 +204,12 @@ task<Result<bool>> Destroyer::run_once(Context ctx) {
 
 task<Result<void>> Destroyer::carry_out(Context ctx, Destruction& what) {
   if (what.bucket().empty()) {
-    CO_CHECK(co_await destroy_keys(ctx, what.keys()));
+    if (!what.deletes_tenant()) CO_CHECK(co_await destroy_keys(ctx, what.keys()));
     CO_TRY(const auto buckets, co_await metadata_.buckets(ctx));
     for (const metadata::Bucket& bucket : buckets) {
       if (bucket.owner() == what.tenant()) CO_CHECK(co_await remove_bucket(ctx, what, bucket));
     }
+    if (what.deletes_tenant()) CO_CHECK(co_await destroy_keys(ctx, what.keys()));
     co_return co_await check_taken_apart(ctx, metadata_);
   }
   CO_CHECK(co_await destroy_keys(ctx, what.own()));

@@ -72,7 +72,8 @@ class Destroyer final : public Periodic {
 
   task<Result<void>> step(Context ctx) override;
   task<Result<void>> place(Context ctx, Destruction what);
-  task<Result<void>> continue_deletions(Context ctx);
+  task<Result<void>> begin_deletions(Context ctx);
+  task<Result<void>> end_deletions(Context ctx);
   task<Result<void>> begin_deletion(Context ctx, const iam::Tenant& tenant);
   task<Result<void>> destroy_keys(Context ctx, google::protobuf::RepeatedPtrField<KeyUpTo> keys);
   task<Result<void>> carry_out(Context ctx, Destruction& what);

@@ -39,6 +39,28 @@ task<Result<void>> add_locked_versions(metadata::Metadata& metadata, Context ctx
   co_return Result<void>();
 }
 
+struct OrderedDeletion {
+  iam::TenantPtr tenant;
+  std::shared_ptr<const Destruction> destruction;  // nullptr: it is not recorded yet
+};
+
+task<Result<std::vector<OrderedDeletion>>> ordered_deletions(const Destroyer::DestroyerOptions& options, KeyStore& keys,
+                                                             Context ctx) {
+  std::vector<OrderedDeletion> out;
+  const auto is_ordered = [](const iam::TenantPtr& tenant) { return tenant->data().tenant.has_deletion(); };
+  if (options.directory == nullptr || std::ranges::none_of(options.directory->tenants(), is_ordered)) co_return out;
+  CO_TRY(const auto tenants, co_await options.accounts->tenants(ctx));
+  CO_CHECK(co_await keys.catch_up(ctx));
+  const auto known = keys.known();
+  for (const iam::TenantPtr& tenant : tenants) {
+    const auto id = KeyId::from_raw(tenant->data().tenant.deletion().id());
+    if (!id) continue;
+    const auto found = known->destructions.find(*id);
+    out.push_back({tenant, found == known->destructions.end() ? nullptr : found->second});
+  }
+  co_return out;
+}
+
 }  // namespace
 
 task<Result<void>> Destroyer::check_unlocked(Context ctx, std::string tenant) {
@@ -65,8 +87,6 @@ task<Result<KeyId>> Destroyer::order_deletion(Context ctx, std::string tenant, s
 }
 
 task<Result<void>> Destroyer::begin_deletion(Context ctx, const iam::Tenant& tenant) {
-  co_await sleep_unless_stopped(kShutOutTime);
-  if (stopping()) co_return skipped();
   const auto unlocked = co_await check_unlocked(ctx, tenant.name());
   if (!unlocked && unlocked.error().code == Errc::denied) {
     LOG(warn, "destruction", "the tenant is not deleted", field("tenant", tenant.name()),
@@ -74,32 +94,36 @@ task<Result<void>> Destroyer::begin_deletion(Context ctx, const iam::Tenant& ten
     co_return co_await options_.accounts->withdraw_deletion(ctx, tenant.name());
   }
   CO_CHECK(unlocked);
-  CO_CHECK(co_await keys_.catch_up(ctx));
   Destruction what;
+  what.set_deletes_tenant(true);
   what.set_id(tenant.deletion().id());
   what.set_tenant(tenant.name());
   what.set_by(tenant.deletion().by());
   co_return co_await place(ctx, std::move(what));
 }
 
-task<Result<void>> Destroyer::continue_deletions(Context ctx) {
-  if (options_.directory == nullptr) co_return Result<void>();
-  const auto is_ordered = [](const iam::TenantPtr& tenant) { return tenant->data().tenant.has_deletion(); };
-  if (std::ranges::none_of(options_.directory->tenants(), is_ordered)) co_return Result<void>();
-  CO_TRY(const auto tenants, co_await options_.accounts->tenants(ctx));
+task<Result<void>> Destroyer::begin_deletions(Context ctx) {
+  CO_TRY(auto deletions, co_await ordered_deletions(options_, keys_, ctx));
+  std::erase_if(deletions, [](const OrderedDeletion& each) { return each.destruction != nullptr; });
+  if (deletions.empty()) co_return Result<void>();
+  co_await sleep_unless_stopped(kShutOutTime);
   Result<void> outcome;
-  for (const iam::TenantPtr& tenant : tenants) {
-    const auto id = KeyId::from_raw(tenant->data().tenant.deletion().id());
-    if (!id) continue;
-    const auto known = keys_.known();
-    const auto order = known->destructions.find(*id);
-    Result<void> done;
-    if (order == known->destructions.end()) {
-      done = co_await begin_deletion(ctx, tenant->data().tenant);
-    } else if (order->second->removed_us() != 0) {
-      done = co_await options_.accounts->delete_tenant(ctx, iam::root_of(std::string(iam::kDefaultTenant)), tenant->name());
-    }
-    if (!done) outcome = done.error().within("tenant " + tenant->name());
+  for (const OrderedDeletion& each : deletions) {
+    if (stopping()) co_return skipped();
+    const auto begun = co_await begin_deletion(ctx, each.tenant->data().tenant);
+    if (!begun) outcome = begun.error().within("tenant " + each.tenant->name());
+  }
+  co_return outcome;
+}
+
+task<Result<void>> Destroyer::end_deletions(Context ctx) {
+  CO_TRY(const auto deletions, co_await ordered_deletions(options_, keys_, ctx));
+  const iam::IdentityPtr root = iam::root_of(std::string(iam::kDefaultTenant));
+  Result<void> outcome;
+  for (const OrderedDeletion& each : deletions) {
+    if (!each.destruction || each.destruction->removed_us() == 0) continue;
+    const auto ended = co_await options_.accounts->delete_tenant(ctx, root, each.tenant->name());
+    if (!ended) outcome = ended.error().within("tenant " + each.tenant->name());
   }
   co_return outcome;
 }

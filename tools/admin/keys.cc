@@ -44,7 +44,11 @@ int follow_order(Session& session, Reply<doc::Destruction> order, BackupsWish ba
     const auto answer = call(session, doc::kGetReceipt, {id});
     if (answer.exit != Exit::ok) return session.fail(answer);
     const boost::json::object receipt = receipt_in(answer.body);
-    if (!list_of(receipt, "tracesLeftOn").empty() && i < kTracePolls && session.client.pause(kPoll)) continue;
+    const auto& waited_for = list_of(receipt, "tracesLeftOn");
+    if (!waited_for.empty() && i == kTracePolls / 6) {
+      session.note(fmt::format("the data is removed; waiting for {} to erase the keys\n", joined(waited_for, ", ")));
+    }
+    if (!waited_for.empty() && i < kTracePolls && session.client.pause(kPoll)) continue;
     session.terminal.out(answer.value.receipt + "\n");
     session.note(backups_text(receipt));
     return revoked != static_cast<int>(Exit::ok) ? revoked : purged;
@@ -140,10 +144,13 @@ int tenant_delete_with_data(Session& session, const std::string& name, const std
   if (session.options.dry_run) return show(session, plan, tenant_plan_text);
   const bool lacks_job = plan.exit == Exit::conflict || plan.reason == kUnknownRoute;
   if (lacks_job) return delete_tenant_in_steps(session, name, confirm, backups);
-  if (plan.exit != Exit::ok) return session.fail(plan);
-  session.note(fmt::format("tenant {} will be deleted for good. Users: {}, buckets: {}, objects: {}, size: {}\n", name,
-                           plan.value.users, plan.value.buckets.size(), count_text(plan.value.objects),
-                           size_text(session, {plan.value.bytes})));
+  // The job of a tenant that is gone still has its receipt.
+  if (plan.exit != Exit::ok && (plan.exit != Exit::not_found || confirm.empty())) return session.fail(plan);
+  if (plan.exit == Exit::ok) {
+    session.note(fmt::format("tenant {} will be deleted for good. Users: {}, buckets: {}, objects: {}, size: {}\n", name,
+                             plan.value.users, plan.value.buckets.size(), count_text(plan.value.objects),
+                             size_text(session, {plan.value.bytes})));
+  }
   if (!is_meant(name, confirm)) return not_meant(session, name);
   return follow_order(session, answer_to(session, doc::kDestroyTenant, {name}), backups);
 }

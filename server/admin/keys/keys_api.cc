@@ -214,14 +214,20 @@ task<Result<std::shared_ptr<const data::Destruction>>> find_destruction(KeysCall
   co_return Error(Errc::not_found, fmt::format("there is no destruction order '{}'", call.names[0]));
 }
 
+// The deletion of a tenant begins before its destruction is recorded, and ends with its accounts.
 task<Result<doc::Destruction>> show_destruction(KeysCall& call) {
-  CO_TRY(const auto what, co_await find_destruction(call));
-  doc::Destruction out = destruction_json(*what);
-  if (!out.done || what->tenant().empty()) co_return out;
-  // The deletion of a tenant ends with its accounts.
-  const auto tenant = co_await call.options.accounts->tenant(call.ctx, what->tenant());
-  if (!tenant && tenant.error().code != Errc::not_found) co_return tenant.error();
-  out.done = !tenant || (*tenant)->data().tenant.deletion().id() != what->id();
+  CO_TRY(const auto tenants, co_await call.options.accounts->tenants(call.ctx));
+  const auto id = data::KeyId::from_hex(call.names[0]);
+  const bool has_tenant = id && std::ranges::any_of(tenants, [&id](const gateway::iam::TenantPtr& tenant) {
+                            return tenant->data().tenant.deletion().id() == id->raw();
+                          });
+  const auto what = co_await find_destruction(call);
+  if (!what && has_tenant && what.error().code == Errc::not_found) {
+    co_return doc::Destruction{call.names[0], 0, 0, false, "the job has not begun yet"};
+  }
+  if (!what) co_return what.error();
+  doc::Destruction out = destruction_json(**what);
+  out.done = out.done && !has_tenant;
   co_return out;
 }
 
@@ -245,28 +251,39 @@ task<Result<doc::TenantDestructionPlan>> plan_deletion(KeysCall& call, const gat
   co_return out;
 }
 
-// The leader looks for locks once more, and then records the destruction or withdraws the order.
+// The leader looks for locks once more, and then records the destruction or withdraws the order. Behind a long job, it is later.
 task<Result<doc::Destruction>> wait_for_deletion(KeysCall& call, std::string tenant, data::KeyId id) {
-  constexpr Duration kPoll = std::chrono::milliseconds(250), kPatience = std::chrono::seconds(40);
+  constexpr Duration kPoll = std::chrono::milliseconds(250), kPatience = std::chrono::seconds(10);
   Clock& clock = *call.options.clock;
   call.names[0] = id.to_hex();
-  for (const TimePoint end = clock.now() + kPatience; clock.now() < end;) {
-    const auto now = co_await call.options.accounts->tenant(call.ctx, tenant);
+  for (const TimePoint end = clock.now() + kPatience;;) {
     auto order = co_await show_destruction(call);
-    if (order || order.error().code != Errc::not_found) co_return order;
-    if (!now) co_return now.error();
-    if (!(*now)->data().tenant.has_deletion()) {
+    if (!order && order.error().code == Errc::not_found) {
       CO_CHECK(co_await call.options.destroyer->check_unlocked(call.ctx, tenant));
       co_return Error(Errc::conflict, "a version was locked meanwhile, so nothing was deleted; try again");
     }
+    if (!order || call.options.keys->known()->destructions.contains(id) || clock.now() >= end) co_return order;
     co_await clock.sleep(kPoll);
   }
-  co_return Error(Errc::unknown_outcome, "the job is still checking the tenant's locks; repeat the request to follow it");
+}
+
+// For a repeated request, whose caller still needs the receipt.
+AdminResult find_ended_deletion(KeysCall& call, Error otherwise) {
+  CO_CHECK(co_await call.options.keys->catch_up(call.ctx));
+  const auto known = call.options.keys->known();
+  for (const auto& [id, what] : known->destructions) {
+    if (what->deletes_tenant() && what->tenant() == call.name) co_return doc::write(destruction_json(*what));
+  }
+  co_return otherwise;
 }
 
 AdminResult destroy_tenant(KeysCall& call, doc::TenantDestructionRequest given) {
   CO_CHECK(check_member_names(call.body, doc::member_names<doc::TenantDestructionRequest>()));
-  CO_TRY(const auto tenant, co_await call.options.accounts->tenant(call.ctx, call.name));
+  const auto found = co_await call.options.accounts->tenant(call.ctx, call.name);
+  if (!found && found.error().code == Errc::not_found && given.dry_run != true) {
+    co_return co_await find_ended_deletion(call, found.error());
+  }
+  CO_TRY(const auto tenant, found);
   CO_CHECK(co_await call.options.accounts->check_deletable(call.ctx, tenant->name()));
   if (!tenant->data().tenant.has_deletion()) CO_CHECK(co_await call.options.destroyer->check_unlocked(call.ctx, tenant->name()));
   if (given.dry_run.value_or(false)) {

@@ -58,11 +58,13 @@ def plan_and_repeat(server, key):
 
     with ThreadPoolExecutor(2) as pool:
         answers = list(pool.map(lambda _: call(server, key, "POST", "tenants/leaver/destroy"), range(2)))
-    (job,) = {document["id"] for status, document in answers if status != 404}  # 404: the job has ended
+    (job,) = {document["id"] for _, document in answers}
     wait_until(lambda: call(server, key, "GET", f"kms/destructions/{job}")[1]["done"], 120, "the job ends", step=0.2)
     check_equal(state_of(server, key, "leaver"), None, "the tenant when the job is done")
-    check_equal(call(server, key, "POST", "tenants/leaver/destroy")[0], 404, "the request after the end")
-    receipt = genuine(server, Admin(server, key), Admin(server, key).run("receipt", "show", job))
+    check_equal(call(server, key, "POST", "tenants/never-was/destroy")[0], 404, "an unknown tenant")
+    repeated = Admin(server, key).run("tenant", "delete", "leaver", "--with-data", "--confirm", "leaver")
+    receipt = genuine(server, Admin(server, key), repeated)
+    check_equal(receipt["id"], job, "the receipt of a command that is repeated after the end")
     check_equal([receipt["tenant"], receipt["bytes"], receipt["by"]], ["leaver", 3000, "arn:aws:iam::default:admin-key/remover"],
                 "the receipt")
     check_equal(tenant.api.s3.get("photos", "cat").error_code(), "InvalidAccessKeyId", "a key of the deleted tenant")
