@@ -107,7 +107,7 @@ void TenantView::add_admin_keys(const SecretBox& box) {
   for (const AdminKey& key : data_.tenant.admin_keys()) {
     auto secret = box.open(key.key().secret(), key.key().id());
     if (!secret) LOG(error, "iam", "rejecting an admin key that cannot be read", field("name", key.name()));
-    if (!secret || key.key().inactive()) continue;
+    if (!secret) continue;
     auto identity = std::make_shared<Identity>();
     identity->kind = Identity::Kind::service;
     identity->tenant = name();

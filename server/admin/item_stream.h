@@ -19,6 +19,8 @@ class ItemStream {
   virtual task<Result<boost::json::array>> next() = 0;
   // Members of the response that are known only after the items.
   virtual void add_last_members(boost::json::object& /*response*/) const {}
+
+  std::shared_ptr<void> keeps;  // whatever is to last as long as the response
 };
 
 // The text of a response. It writes the items first, and then the other members. Used by one task at a time.

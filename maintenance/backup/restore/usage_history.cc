@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/text.h"
+#include "gateway/usage/closing.h"
 #include "gateway/usage/lost_clusters.h"
 #include "gateway/usage/stock_sums.h"
 #include "maintenance/backup/backup.pb.h"
@@ -50,7 +51,8 @@ class UsageCopy {
 
   task<Result<void>> run() {
     auto fed = co_await copy_pages();
-    co_return co_await window_.close(std::move(fed));
+    CO_CHECK(co_await window_.close(std::move(fed)));
+    co_return co_await gateway::usage::note_history_loaded(books_, services_.soon());
   }
 
  private:
@@ -170,6 +172,11 @@ task<Result<void>> UsageCopy::write_page(std::string name, std::string content) 
 }
 
 }  // namespace
+
+task<Result<void>> announce_usage(const Services& services) {
+  gateway::usage::Books books(services.metadata, services.data);
+  co_return co_await gateway::usage::note_history_missing(books, services.soon(), services.clock.wall());
+}
 
 task<Result<void>> restore_usage(const Services& services, Tracker& tracker, const Source& source) {
   if (!source.usage) {

@@ -6,6 +6,9 @@
 
 namespace gabion::backup::restore {
 
+// Before the accounts are back, with which a billing system could ask for a bill.
+task<Result<void>> announce_usage(const Services& services);
+
 // Continues from the tracker's progress, and can be repeated. The arguments outlive the task.
 task<Result<void>> restore_usage(const Services& services, Tracker& tracker, const Source& source);
 

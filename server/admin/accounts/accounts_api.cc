@@ -19,6 +19,7 @@
 #include "server/admin/json_texts.h"
 #include "server/admin/accounts/limits_json.h"
 #include "server/admin/accounts/named_user.h"
+#include "server/admin/accounts/waiting_grants.h"
 #include "server/admin/paths.h"
 
 namespace gabion::serve {
@@ -27,6 +28,7 @@ namespace {
 namespace iam = gateway::iam;
 
 struct AccountsCall : AdminCall {  // the first name is the tenant
+  metadata::Metadata& metadata;
   iam::Accounts& accounts;
   const iam::Directory& directory;
   gateway::limits::Limiter* limiter;
@@ -92,6 +94,9 @@ task<Result<doc::NewKey>> create_tenant(AccountsCall& call, doc::TenantRequest g
   // The new tenant could take the name of a bucket that the other one's programs write to.
   if (call.sent.admin_key && !more.names_of.empty() && !call.directory.traits(more.names_of).shares_names) {
     co_return Error(Errc::denied, "only root can make a tenant share its bucket names for the first time");
+  }
+  if (call.sent.admin_key) {
+    CO_CHECK(co_await check_no_grant_waits(call.metadata, call.accounts, call.directory, call.ctx, given.name));
   }
   CO_TRY(const iam::NewKey key, co_await call.accounts.create_tenant(call.ctx, call.by(), given.name, more));
   co_return new_key_json(key, given.name);
@@ -517,7 +522,7 @@ bool AccountsApi::is_open_to(const iam::Identity& who, std::string_view path) {
 
 AdminRoutes AccountsApi::routes() {
   return bind_routes(kAccountsRoutes, {Callers::clients}, [this](const AccountsRoute& route, AdminCall call) {
-    return run_accounts_route(route, {std::move(call), accounts_, directory_, limiter_}, people_);
+    return run_accounts_route(route, {std::move(call), metadata_, accounts_, directory_, limiter_}, people_);
   });
 }
 

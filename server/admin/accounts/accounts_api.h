@@ -20,9 +20,9 @@ namespace gabion::serve {
 class AccountsApi {
  public:
   // Without `limiter` nobody tells what those with a quota have stored.
-  explicit AccountsApi(gateway::iam::Accounts& accounts, const gateway::iam::Directory& directory,
+  explicit AccountsApi(metadata::Metadata& metadata, gateway::iam::Accounts& accounts, const gateway::iam::Directory& directory,
                        gateway::limits::Limiter* limiter = nullptr)
-      : accounts_(accounts), directory_(directory), limiter_(limiter) {}
+      : metadata_(metadata), accounts_(accounts), directory_(directory), limiter_(limiter) {}
 
   void use_directories(const gateway::iam::api::Backend& people) { people_ = &people; }
 
@@ -31,6 +31,7 @@ class AccountsApi {
   static bool is_open_to(const gateway::iam::Identity& who, std::string_view path);
 
  private:
+  metadata::Metadata& metadata_;
   gateway::iam::Accounts& accounts_;
   const gateway::iam::Directory& directory_;
   gateway::limits::Limiter* const limiter_;

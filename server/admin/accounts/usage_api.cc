@@ -7,10 +7,11 @@
 #include "common/calendar.h"
 #include "common/storage_classes.h"
 #include "gateway/billing/bill.h"
+#include "gateway/http/exchange.h"
 #include "gateway/usage/closing.h"
 #include "server/admin/accounts/price_history.h"
 #include "server/admin/accounts/usage_rows.h"
-#include "server/admin/cluster_view.h"
+#include "server/admin/admin_api.h"
 
 namespace gabion::serve {
 namespace {
@@ -18,11 +19,22 @@ namespace {
 namespace billing = gateway::billing;
 namespace usage = gateway::usage;
 
+constexpr std::size_t kReportsOfTenantMax = 8;
 constexpr WallMicros kUsageSecond = 1'000'000;
 constexpr WallMicros kClosingTime = 3 * kUsageSecond;  // after the hour, for all nodes to write down its last requests
 
 struct UsageCall : AdminCall {  // the name is the tenant
   const UsageApi::Needs& needs;
+  gateway::http::Shares& reporting;
+
+  // Counts against the tenant that asks, for as long as it lives. nullptr: an operator asks.
+  Result<std::shared_ptr<void>> take_turn() const {
+    if (!sent.by) return std::shared_ptr<void>();
+    auto share = std::make_shared<gateway::http::Shares::Share>(reporting, sent.head->peer);
+    share->prove(sent.by->tenant);
+    if (share->held() <= kReportsOfTenantMax) return std::shared_ptr<void>(std::move(share));
+    return Error(Errc::exhausted, fmt::format("a tenant can have {} reports or bills made at once", kReportsOfTenantMax));
+  }
 
   // A deleted tenant still has a last bill.
   task<Result<usage::Books*>> open_books() const {
@@ -61,6 +73,7 @@ AdminResult report_usage(UsageCall& call) {
   if (given.after) {
     CO_TRY(after, UsageRows::parse_position(*given.after));
   }
+  CO_TRY(std::shared_ptr<void> turn, call.take_turn());
   CO_TRY(usage::Books* const books, co_await call.open_books());
   Clock& clock = call.needs.clock;
   usage::ReportQuestion question;
@@ -85,6 +98,7 @@ AdminResult report_usage(UsageCall& call) {
   usage::Reporter reporter(call.needs.metadata, *books, call.ctx, std::move(question), now);
   *call.items = std::make_unique<UsageRows>(std::move(reporter), std::move(borders), std::move(after),
                                             given.limit.value_or(UINT64_MAX));
+  (*call.items)->keeps = std::move(turn);
   co_return doc::write(out);
 }
 
@@ -106,6 +120,7 @@ std::vector<billing::Use> billed_uses(const std::vector<usage::BucketUse>& uses)
 AdminResult write_bill(UsageCall& call, doc::BillQuery given) {
   const UsageApi::Needs& needs = call.needs;
   CO_TRY(const billing::Month month, billing::parse_month(given.month));
+  CO_TRY(const std::shared_ptr<void> turn, call.take_turn());
   CO_TRY(usage::Books* const books, co_await call.open_books());
   if (!needs.prices) co_return Error(Errc::not_found, "this node has no price list; set usage.prices");
   const WallMicros now = co_await call.wait_for_closing(month.ends);
@@ -137,7 +152,7 @@ constexpr std::array kUsageRoutes = {
 
 }  // namespace
 
-AdminRoutes UsageApi::routes() { return routes_with(kUsageRoutes, {Callers::clients}, needs_); }
+AdminRoutes UsageApi::routes() { return routes_with(kUsageRoutes, {Callers::clients}, needs_, reporting_); }
 
 std::optional<std::string> UsageApi::tenant_of(std::string_view path) {
   for (const auto& route : kUsageRoutes) {

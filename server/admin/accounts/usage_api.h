@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "gateway/billing/prices.h"
+#include "gateway/http/shares.h"
 #include "gateway/iam/directory.h"
 #include "gateway/usage/report.h"
 #include "server/admin/admin_part.h"
@@ -39,6 +40,7 @@ class UsageApi final : public AdminPart {
 
  private:
   const Needs needs_;
+  gateway::http::Shares reporting_;  // by tenant
 };
 
 }  // namespace gabion::serve

@@ -32,7 +32,7 @@ ClusterControlOptions Administration::with_ask(ClusterControlOptions options, As
 Administration::Administration(Options options)
     : ask_(ask_through(options.peers, options.control.clock)),
       control_(with_ask(options.control, ask_)),
-      accounts_(*options.accounts, *options.directory, options.limiter),
+      accounts_(*options.control.metadata, *options.accounts, *options.directory, options.limiter),
       usage_({*options.control.metadata, *options.directory, std::move(options.books), std::move(options.prices),
               *options.control.clock, options.reports}),
       keys_(options.keys),

@@ -16,7 +16,7 @@ from outcome import check, check_equal, run_test, say, wait_until
 from s3 import S3, Credentials, sign
 from server import ROOT, Server
 from shifted import SharedShift
-from swift_api import sign_in
+from swift_api import Account, sign_in
 from tenancy import Admin, client
 
 EVERYTHING = "health,usage,tenants,delete-tenants"
@@ -81,6 +81,11 @@ def no_further_rights(server):
     billing.run("tenant", "create", "squatter", "--share-names-with", "acme", code=REFUSED)
     admin(server, "tenant", "create", "partner", "--share-names-with", "acme")
     billing.run("tenant", "create", "third", "--share-names-with", "acme")
+    swift = Account.of(server)
+    swift.must("PUT", "granted", {"x-container-read": "acme:*, awaited:bob"})
+    swift.must("POST", "", {"x-account-access-control": '{"read-only":["AUTH_expected"]}'})
+    for name in ("awaited", "expected"):
+        billing.run("tenant", "create", name, code=REFUSED)
 
 
 def only_root_manages_them(server):

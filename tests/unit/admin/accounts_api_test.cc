@@ -1,8 +1,11 @@
 // The admin API about accounts: what each request does and what is wrong with bad ones.
 #include "server/admin/accounts/accounts_api.h"
 
+#include "gateway/http/exchange.h"
+#include "server/admin/accounts/usage_api.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_part.h"
+#include "tests/support/fakes/memory_data.h"
 #include "tests/unit/iam/iam_world.h"
 
 namespace gabion::test {
@@ -20,14 +23,18 @@ class ApiWorld : public IamWorld {
     request.body = body;
     request.by = std::move(by);
     TRY(auto found, parts.find(Context(), request, serve::Callers::clients));
-    return run(found.route->run(std::move(found.call)));
+    std::unique_ptr<serve::ItemStream> items;
+    found.call.items = &items;
+    TRY(object response, run(found.route->run(std::move(found.call))));
+    if (items) response["items"] = run(items->next()).value();
+    return response;
   }
   Errc error(std::string method, const std::string& path, const std::string& body = "{}") {
     const auto answer = ask(std::move(method), path, body);
     REQUIRE(!answer.has_value());
     return answer.error().code;
   }
-  serve::AccountsApi api{here.accounts, here.directory};
+  serve::AccountsApi api{metadata, here.accounts, here.directory};
   serve::AdminParts parts;
 };
 
@@ -54,6 +61,34 @@ TEST_CASE("a tenant's life over the API") {
   CHECK(w.ask("GET", "tenants").value().at("items").as_array().size() == 2);
   CHECK(w.ask("POST", "tenants/acme/delete").has_value());
   CHECK(w.error("GET", "tenants/acme") == Errc::not_found);
+}
+
+TEST_CASE("a tenant has only a few reports made at once") {
+  ApiWorld w;
+  MemoryData data(w.metadata);
+  gateway::usage::Books books(w.metadata, data);
+  serve::UsageApi usage({w.metadata, w.here.directory, [&books] { return &books; }, {}, w.world.clock(), w.world.executor()});
+  w.parts.add(usage);
+  gateway::http::RequestHead head;
+  head.peer = "192.0.2.7:50312";
+  std::vector<std::unique_ptr<serve::ItemStream>> unread;
+  const auto begins = [&](const std::string& tenant) {
+    serve::AdminRequest request;
+    request.method = "POST";
+    request.path = "/admin/v1/tenants/" + tenant + "/usage";
+    request.body = R"({"from":"2020-01-02T00:00:00Z","to":"2020-01-03T00:00:00Z"})";
+    request.by = iam::root_of(tenant);
+    request.head = &head;
+    auto found = w.parts.find(Context(), request, serve::Callers::clients).value();
+    found.call.items = &unread.emplace_back();
+    return w.run(found.route->run(std::move(found.call))).has_value();
+  };
+  REQUIRE(w.ask("POST", "tenants", R"({"name":"acme"})").has_value());
+  for (int i = 0; i < 8; ++i) CHECK(begins("acme"));
+  CHECK_FALSE(begins("acme"));
+  CHECK(begins("default"));
+  unread.front().reset();
+  CHECK(begins("acme"));
 }
 
 TEST_CASE("limits over the API") {

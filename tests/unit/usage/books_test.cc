@@ -3,6 +3,8 @@
 
 #include <catch2/catch_test_macros.hpp>
 
+#include "common/calendar.h"
+#include "gateway/usage/closing.h"
 #include "gateway/usage/report.h"
 #include "gateway/usage/stock.h"
 #include "tests/support/sim/s3_world.h"
@@ -309,6 +311,19 @@ TEST_CASE("what comes between the hour and its stock is not charged twice") {
   }
   const auto by_hour = w.byte_seconds_by_hour(3);
   CHECK(by_hour[0] + by_hour[1] + by_hour[2] == 3 * 3600 + 59 * 60 * 100'000);
+}
+
+TEST_CASE("a month is not final while a recovery has yet to load its history") {
+  World w;
+  const WallMicros end = beginning_of_month(w.clock.wall());
+  const auto waits_for_recovery = [&] {
+    const auto why = run_here(usage::why_not_final(w.metadata, w.first->books(), w.clock, Context(), end));
+    return why && why->find("recovery") != std::string::npos;
+  };
+  REQUIRE(run_here(usage::note_history_missing(w.first->books(), Context(), w.clock.wall())).has_value());
+  CHECK(waits_for_recovery());
+  REQUIRE(run_here(usage::note_history_loaded(w.first->books(), Context())).has_value());
+  CHECK_FALSE(waits_for_recovery());
 }
 
 TEST_CASE("idle hours get few pages, and each is still charged exactly") {
