@@ -211,7 +211,9 @@ task<Result<void>> Run::run_phase(const Source& source) {
       if (job_.kind() == KIND_CLUSTER && !job_.progress().repeats()) report_differences(tracker_, source);
       break;
     }
-    case PHASE_ACCOUNTS: co_return co_await restore_configuration(source);
+    case PHASE_ACCOUNTS:
+      if (tracker_.progress().has_usage()) CO_CHECK(co_await announce_usage(services_));
+      co_return co_await restore_configuration(source);
     case PHASE_BUCKETS: co_return co_await for_each_bucket(source, &Run::make_bucket);
     case PHASE_LINKS: co_return co_await link_disks(source);
     case PHASE_USAGE: co_return co_await restore_usage(services_, tracker_, source);
