@@ -5,7 +5,7 @@ namespace gabion::gateway::iam::api {
 namespace {
 
 constexpr std::string_view kRecorded[] = {
-    "Tenant", "Link",
+    "Tenant", "Link", "Email",
     "UserName",   "NewUserName",  "GroupName",    "NewGroupName",    "RoleName",     "PolicyName",           "PolicyArn",
     "VersionId",  "AccessKeyId",  "SerialNumber", "Status",          "Path",         "PermissionsBoundary",  "RoleArn",
     "Url",        "SetAsDefault", "ProviderId",   "RoleSessionName", "DurationSeconds", "VirtualMFADeviceName", "PolicyDocument",

@@ -2,6 +2,7 @@
 
 #include "common/text.h"
 #include "gateway/iam/provisioning.h"
+#include "gateway/iam/user_lookup.h"
 #include "gateway/iam_api/recovery_codes.h"
 #include "gateway/iam_api/second_factor.h"
 #include "gateway/ldap/service.h"
@@ -24,6 +25,21 @@ bool asks_directory(const TenantPtr& tenant, const std::string& name) {
   if (!tenant || !tenant->data().tenant.has_ldap()) return false;
   const User* const user = tenant->data().users.find(name);
   return user == nullptr || is_directory_user(tenant->data().tenant, *user);
+}
+
+// If `typed` is nobody's name, but the confirmed mail address of exactly one user who signs in with a password: that user's name.
+// Otherwise `typed`. Wrong passwords are counted by the result, so the address gives no further attempts.
+std::string sign_in_name(const TenantPtr& tenant, const std::string& typed) {
+  if (!tenant || typed.find('@') == std::string::npos || find_name_holder(tenant->data(), typed) != nullptr) return typed;
+  std::optional<std::string> found;
+  for (const auto& [key, user] : tenant->data().users.all()) {
+    if (user->disabled() || !user->contact().confirmed() || !equals_ignoring_case(user->contact().address(), typed)) continue;
+    const bool in_directory = is_directory_user(tenant->data().tenant, *user);
+    if (!in_directory && !user->has_password()) continue;
+    if (found) return typed;
+    found = in_directory && !user->directory_name().empty() ? user->directory_name() : user->name();
+  }
+  return found.value_or(typed);
 }
 
 // The id of the user, if the password is right.
@@ -49,7 +65,8 @@ void SignInForm::tidy() {
 
 std::string claimed_user(const Backend& backend, const SignInForm& form) {
   const TenantPtr tenant = backend.directory.tenant(form.tenant);
-  return tenant && tenant->data().users.find(form.user) != nullptr ? form.tenant + "/" + form.user : std::string();
+  const std::string name = sign_in_name(tenant, form.user);
+  return tenant && tenant->data().users.find(name) != nullptr ? form.tenant + "/" + name : std::string();
 }
 
 bool SignInAttempt::is_over_limit() const { return share_.held() > kSignInsMax; }
@@ -62,6 +79,7 @@ task<Result<SignedInUser>> check_sign_in(const Backend& backend, Context ctx, Si
   CO_CHECK(co_await backend.directory.catch_up(ctx));
   SignedInUser out;
   out.tenant = backend.directory.tenant(form.tenant);
+  form.user = sign_in_name(out.tenant, form.user);
   out.by_directory = backend.ldap != nullptr && asks_directory(out.tenant, form.user);
   auto check = out.by_directory ? backend.ldap->sign_in(ctx, out.tenant, form.user, form.password)
                                 : check_local_user(backend, out.tenant, form);

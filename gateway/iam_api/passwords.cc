@@ -2,7 +2,9 @@
 // Source: https://docs.aws.amazon.com/IAM/latest/APIReference/API_CreateLoginProfile.html and its kin
 #include <fmt/format.h>
 
+#include "gateway/iam/contact.h"
 #include "gateway/iam/passwords.h"
+#include "gateway/iam/provisioning.h"
 #include "gateway/iam_api/operations.h"
 #include "gateway/iam_api/password_links.h"
 
@@ -44,6 +46,31 @@ task<ApiResult<>> answer_with_link(const Backend& backend, Call& call, std::stri
   co_return ApiResult<>();
 }
 
+// An extension of UpdateLoginProfile, because links that set the password are mailed to the address.
+task<ApiResult<>> update_mail_address(const Backend& backend, Call& call, std::string name) {
+  if (call.parameters.find("Password") != nullptr || call.parameters.find("PasswordResetRequired") != nullptr) {
+    co_return ApiError(kValidationError, "Email cannot be combined with a change of the password.");
+  }
+  CO_CHECK(for_api(co_await backend.accounts.check_web_level(call.context, "a mail address")));
+  const std::string tenant = call.tenant->name();
+  std::string asked;  // the id of the user, if a confirmation is to be mailed
+  const Accounts::Edit edit = [&](TenantData& data) -> Result<void> {
+    User* const user = data.users.edit(name);
+    if (user == nullptr) return Error(Errc::not_found, fmt::format("there is no user named '{}'", name));
+    TRY_OK(set_mail_address(*user, call.get("Email"), backend.rng));
+    // A user who cannot sign in yet confirms the address by accepting an invitation.
+    const bool can_confirm = user->has_password() || !source_of(*user).empty();
+    const bool is_unconfirmed = !user->contact().address().empty() && !user->contact().confirmed();
+    if (!can_confirm || !is_unconfirmed || !backend.sends_notices()) return {};
+    if (asked.empty()) TRY_OK(backend.notices->admit_invitation(tenant));  // once, if the edit is repeated
+    asked = user->id();
+    return {};
+  };
+  CO_CHECK(for_api(co_await backend.accounts.change(call.context, call.actor(), edit)));
+  if (!asked.empty()) backend.post({Notice::Kind::confirmation, tenant, asked});
+  co_return ApiResult<>();
+}
+
 }  // namespace
 
 task<ApiResult<>> create_login_profile(const Backend& backend, Call& call) {
@@ -73,6 +100,7 @@ task<ApiResult<>> update_login_profile(const Backend& backend, Call& call) {
   CO_TRY(std::string name, call.require("UserName"));
   CO_TRY(const bool by_link, call.boolean("Link"));
   if (by_link) co_return co_await answer_with_link(backend, call, name, LinkPurpose::reset);
+  if (call.parameters.find("Email") != nullptr) co_return co_await update_mail_address(backend, call, name);
   NewPassword password;
   password.text = call.get("Password");
   if (call.parameters.find("PasswordResetRequired") != nullptr) {

@@ -46,6 +46,10 @@ task<ApiResult<>> get_user(const Backend&, Call& call) {
   }
   CO_TRY(const User* user, find_in(call.tenant->data().users, "user", name));
   write_entity(call.out, "User", *call.tenant, *user);
+  if (const Contact& contact = user->contact(); !contact.address().empty()) {  // an extension, which listings leave out
+    call.out.text("Email", contact.address());
+    call.out.boolean("EmailConfirmed", contact.confirmed());
+  }
   co_return ApiResult<>();
 }
 

@@ -97,7 +97,7 @@ async function ownAddress() {
 async function forgottenPassword() {
   const page = await open(null, given.s3);
   await inspect(page, "sign-in-forgot");
-  await fill(page, { "User name": "ann" });
+  await fill(page, { "User name or mail address": "ann" });
   await button(page, "Forgot your password?").click();
   await inspect(page, "forgot");
   await button(page, "Mail me a link").click();

@@ -45,7 +45,7 @@ function PasswordSignIn({ several_tenants, admin_port, mail }: Server) {
   return (
     <>
       <Form submit={t("signIn")} onSubmit={() => submit("")}>
-        <TextField label={t("user")} autocomplete="username" required autofocus {...bind("user")} />
+        <TextField label={t(mail ? "userOrAddress" : "user")} autocomplete="username" required autofocus {...bind("user")} />
         <TextField label={t("password")} type="password" autocomplete="current-password" required {...bind("password")} />
         {several_tenants && <TextField label={t("tenant")} hint={t("tenantHint")} {...bind("tenant")} />}
         {organization.value?.stay_signed_in !== false && <Checkbox label={t("stay")} {...bind("stay")} />}

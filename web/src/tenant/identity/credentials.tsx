@@ -3,6 +3,7 @@ import { Trash2 } from "lucide";
 import { AccessKeys } from "../../account/access_keys";
 import { iam } from "../../api/iam";
 import { isLoopback } from "../../api/loopback";
+import { server } from "../../api/session";
 import { xmlText } from "../../api/xml";
 import {
   Badge,
@@ -21,6 +22,7 @@ import {
 import { common, confirm, openDialog, useDraft, useLoad } from "../../kit";
 import { caller, orElse } from "../shared";
 import { removeSecondFactors, secondFactorsOf } from "./accounts";
+import { MailAddress, askToInvite, loadMailAddress } from "./mail_address";
 import { createPasswordLink, usersAddress } from "./password_link";
 import { t } from "./texts";
 
@@ -76,7 +78,7 @@ function PasswordDialog({ user, exists, onClose }: { user: string; exists: boole
   );
 }
 
-function Password({ user }: { user: string }) {
+function Password({ user, onChange }: { user: string; onChange: () => void }) {
   const loaded = useLoad(
     async (signal) => {
       const profile = await orElse(iam("GetLoginProfile", { UserName: user }, signal), "NoSuchEntity", undefined);
@@ -86,7 +88,11 @@ function Password({ user }: { user: string }) {
     [user],
   );
   const exists = loaded.data !== "notSet";
-  const set = () => void openDialog((close) => <PasswordDialog {...{ user, exists }} onClose={close} />).then(loaded.reload);
+  const set = () =>
+    void openDialog((close) => <PasswordDialog {...{ user, exists }} onClose={close} />)
+      .then(loaded.reload)
+      .then(onChange);
+  const link = () => (exists || !server.value?.mail ? createPasswordLink(user, exists) : askToInvite(user).then(onChange));
   const remove = () =>
     void confirm({
       title: t("removePassword"),
@@ -103,7 +109,7 @@ function Password({ user }: { user: string }) {
             <span class="grow" style={{ minWidth: "max-content" }}>
               <Badge tone={state === "hasPassword" ? "good" : exists ? "warning" : undefined}>{t(state)}</Badge>
             </span>
-            <Button onClick={() => createPasswordLink(user, exists)}>{t(exists ? "resetLink" : "invitationLink")}</Button>
+            <Button onClick={link}>{t(exists ? "resetLink" : "invitationLink")}</Button>
             <Button onClick={set}>{t(exists ? "resetPassword" : "setPassword")}</Button>
             {exists && <Button icon={Trash2} label={t("removePassword")} onClick={remove} />}
           </div>
@@ -138,6 +144,7 @@ function SecondFactor({ user }: { user: string }) {
 }
 
 export function Credentials({ user, fromDirectory }: { user: string; fromDirectory: boolean }) {
+  const mail = useLoad((signal) => loadMailAddress(user, signal), [user]);
   return (
     <>
       <div class="columns">
@@ -146,10 +153,11 @@ export function Credentials({ user, fromDirectory }: { user: string; fromDirecto
             <p class="muted">{t("directoryPassword")}</p>
           </Card>
         ) : (
-          <Password user={user} />
+          <Password user={user} onChange={mail.reload} />
         )}
         <SecondFactor user={user} />
       </div>
+      {(server.value?.mail || mail.data?.address) && <MailAddress user={user} loaded={mail} />}
       <AccessKeys user={user} />
     </>
   );

@@ -184,6 +184,26 @@ export const t = defineTexts({
   email: ["Mail address (optional)", "邮箱地址（可选）"],
   emailHint: ["The invitation is mailed there.", "邀请会发送到此地址。"],
   mailedTo: ["It is being mailed to {address}, so you need not send it.", "链接正在发送至 {address}，无需再手动发送。"],
+  mailAddress: ["Mail address", "邮箱地址"],
+  mailAddressOf: ["Mail address of {name}", "{name} 的邮箱地址"],
+  mailAddressHint: [
+    "Invitations go there. Once the user has confirmed it, it also works for signing in and for a forgotten password.",
+    "邀请会发送到此地址。用户确认后，还可用它登录和找回密码。",
+  ],
+  confirmed: ["Confirmed", "已确认"],
+  notConfirmed: ["Not confirmed", "未确认"],
+  changeAddress: ["Change address", "修改地址"],
+  changeAddressHint: [
+    "The user must confirm a new address. A link that was made for the old one stops working.",
+    "新地址需要用户确认。为旧地址生成的链接将失效。",
+  ],
+  inviteNamed: ["Invite {name}", "邀请 {name}"],
+  invitationHint: [
+    "The invitation is mailed there, and earlier links stop working. Leave it empty to hand over the link yourself.",
+    "邀请会发送到此地址，之前的链接将失效。留空则由你自行转交链接。",
+  ],
+  sendInvitation: ["Send invitation", "发送邀请"],
+  createLink: ["Create link", "生成链接"],
   operatorTitle: ["Cluster", "集群"],
   operator: ["Operator of the cluster", "集群运维人员"],
   operatorHint: [
