@@ -13,6 +13,7 @@
 #include "gateway/console/files.h"
 #include "gateway/console/forms.h"
 #include "gateway/console/inert_exchange.h"
+#include "gateway/console/installers.h"
 #include "gateway/console/own_account.h"
 #include "gateway/console/relay.h"
 #include "gateway/console/rights.h"
@@ -28,6 +29,7 @@ namespace {
 
 constexpr std::string_view kHome = "/console/";
 constexpr std::string_view kApi = "/console/api/";
+constexpr std::string_view kInstallerRoute = "installers/";
 constexpr std::size_t kAnonymousBodyMax = 16 * KiB, kBodyMax = 16 * MiB, kJsonBodyMax = 1 * MiB;
 
 task<Outcome<std::string>> read_whole_body(http::Exchange& exchange, std::size_t limit) {
@@ -231,6 +233,10 @@ task<Outcome<json::object>> Console::answer_user(Visit& visit) const {
     if (!visit.visitor->identity->is_signed_in_operator) co_return Failure(s3::kAccessDenied, "Only operators see this.");
     co_return co_await options_.health(visit.exchange.context());
   }
+  if (visit.is("GET", "installers")) {
+    if (options_.installers == nullptr) co_return json::object{{"items", json::array()}};
+    co_return co_await options_.installers->list();
+  }
   if (visit.is("PUT", "organization")) {
     OwnCall call{backend_, visit.exchange, *visit.visitor, {}};
     CO_TRY(call.body, co_await read_json_body(visit.exchange, kJsonBodyMax));
@@ -248,6 +254,9 @@ task<Outcome<json::object>> Console::answer_user(Visit& visit) const {
 }
 
 task<Outcome<>> Console::pass_on(Visit& visit) const {
+  if (visit.head.method == "GET" && visit.route.starts_with(kInstallerRoute) && options_.installers != nullptr) {
+    co_return co_await options_.installers->send(visit.exchange, std::string(visit.route.substr(kInstallerRoute.size())));
+  }
   if (visit.is("POST", "disk-reads") && options_.disk != nullptr && visit.location) {
     CO_TRY(const json::object reads, co_await read_json_body(visit.exchange, kJsonBodyMax));
     const Signer reader(*visit.visitor, options_.region, iam::Service::s3, backend_.clock.wall());

@@ -19,6 +19,7 @@
 namespace gabion::gateway::console {
 
 class ContentFront;
+class Installers;
 
 class Console final : public http::Route {
  public:
@@ -37,6 +38,7 @@ class Console final : public http::Route {
     ContentFront* content = nullptr;
     audit::Trail* audit = nullptr;
     const OpenId* openid = nullptr;
+    Installers* installers = nullptr;
     std::function<task<void>(http::Exchange&, iam::IdentityPtr)> on_sign_in;  // runs before the response; may be empty
     std::function<bool()> rights_level_reached = [] { return true; };         // then a sign-out ends a single session
     std::function<task<json::object>(Context)> health;                        // for the operators' banner; may be empty

@@ -133,6 +133,7 @@ struct Config {
   std::string web_listen;  // empty: the web application is only on the admin port
   std::string web_s3_url;  // empty: the scheme and host of each request, with the S3 port
   std::string web_plain_http = "no";
+  std::string web_installers;  // empty: none are offered
   std::string openid_issuer;  // empty: no sign-in with OpenID Connect
   std::string openid_client_id, openid_client_secret_file, openid_name;
   std::string openid_tenant = "default", openid_user_claim = "email", openid_create_users = "no";

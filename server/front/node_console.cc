@@ -48,6 +48,7 @@ Result<std::unique_ptr<NodeConsole>> NodeConsole::open(Needs needs) {
     if (interval.count() != 0)
       out->openid_checks_ = std::make_unique<OpenIdChecks>(needs.storage, needs.backend, *options.openid, interval);
   }
+  if (!config.web_installers.empty()) options.installers = &out->installers_.emplace(config.web_installers);
   options.version = GABION_VERSION;
   options.region = config.region;
   options.plain_http = config.web_plain_http == "yes";

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "gateway/console/console.h"
+#include "gateway/console/installers.h"
 #include "server/config/config.h"
 #include "server/jobs/openid_checks.h"
 
@@ -34,6 +35,7 @@ class NodeConsole {
  private:
   std::optional<gateway::console::OpenId> openid_;
   std::unique_ptr<OpenIdChecks> openid_checks_;
+  std::optional<gateway::console::Installers> installers_;
   std::optional<gateway::console::Console> admin_, web_, s3_;
 };
 

@@ -3,9 +3,10 @@ import { useState } from "preact/hooks";
 import { sendJson } from "../api/http";
 import { isLoopback } from "../api/loopback";
 import { server } from "../api/session";
-import { Card, Copyable, Facts, Form, href, Notice, Page, route, Tabs, TextField } from "../kit";
+import { Card, Command, Copyable, Facts, Form, href, Notice, Page, route, Tabs, TextField } from "../kit";
 import { t } from "./connect_texts";
 import { WithEndpoint } from "./endpoint";
+import { Installers } from "./installers";
 import { QrCode } from "./qr_code";
 import { type System, systemOf } from "./user_agent";
 
@@ -50,7 +51,10 @@ function Ways({ system, url }: { system: System; url: string }) {
       {(isLoopback(hostname) || protocol !== "https:") && <Notice tone="warning">{t("notPublic")}</Notice>}
       {(system === "Windows" || system === "Linux") && (
         <Card title={t("sync")} subtitle={t("syncHint")}>
-          <Copyable text={`gabion-sync login ${url} --browser`} />
+          <Installers system={system} />
+          <p>{t("startClient")}</p>
+          <Copyable text={url} />
+          <Command text={`gabion-sync login ${url} --browser`} />
         </Card>
       )}
       <div class="columns">

@@ -8,7 +8,17 @@ export const t = defineTexts({
     "其他设备需要通过公开的 HTTPS 地址连接，请联系管理员设置。",
   ],
   sync: ["Sync a folder", "同步文件夹"],
-  syncHint: ["To work offline, install the sync client and run this:", "如需离线工作，请安装同步客户端并运行："],
+  syncHint: ["To work offline, install the sync client.", "如需离线工作，请安装同步客户端。"],
+  download: ["Download", "下载"],
+  askForInstaller: [
+    "This server offers no installer for this system. Ask the administrator who gave you your account.",
+    "此服务器未提供适用于该系统的安装程序。请向为你开通账户的管理员索取。",
+  ],
+  offerInstaller: [
+    "No installer is offered for this system. Put one into a directory on the server, and name that in the setting web.installers.",
+    "尚未提供适用于该系统的安装程序。请将其放入服务器上的某个目录，并在 web.installers 设置中指定该目录。",
+  ],
+  startClient: ["Then start Gabion Sync, and enter this address.", "然后启动 Gabion Sync，并输入此地址。"],
   inApp: ["Open your files in an app", "在应用中打开文件"],
   macOS: [
     "In Finder, choose Go > Connect to Server, and enter this address.",
