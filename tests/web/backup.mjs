@@ -70,7 +70,11 @@ async function backUpAndRestore() {
 
   await button(page.getByRole("row", { name: /photos/ }), "Restore").click();
   const local = new Date(time).toISOString().slice(0, 19).replace(/:00$/, "");
-  await fill(page, { What: "One object", Key: KEY, "Where to": "In place", "Point in time (UTC)": local });
+  await shown(page, "Nothing was here at that time.");
+  await page.getByRole("checkbox", { name: /^The latest state/ }).uncheck();
+  await fill(page, { "Point in time (UTC)": local });
+  await page.getByRole("group", { name: "Contents at that time" }).getByRole("button").waitFor();
+  await fill(page, { "File or folder to restore": KEY });
   await page.getByRole("checkbox", { name: /^Dry run/ }).check();
   await button(page, "Start dry run").click();
   const dryRun = page.getByRole("dialog", { name: /^Dry run/ });

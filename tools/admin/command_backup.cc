@@ -116,6 +116,7 @@ void BackupNoun::restores() {
   restore->add_option("--key", wish->key, "only this object or file")->needs(bucket)->excludes(prefix);
   auto* at = restore->add_option("--at", wish->at, "2026-12-18T21:15:44+01:00, 2026-12-18 (UTC), '2h ago', yesterday or latest");
   auto* to = restore->add_option("--to", wish->to, "restore all versions into a new bucket of this name")->needs(bucket);
+  restore->add_option("--reader", wish->reader, "let this user read the copy of a disk")->needs(to);
   restore->add_flag("--in-place", wish->in_place, "make the bucket's current objects those of that time")
       ->needs(bucket)
       ->excludes(to);

@@ -282,6 +282,7 @@ Result<doc::BackupRestoreRequest> restore_request(const Session& session, const 
   request.key = wish.key;
   request.prefix = doc::text_if_set(wish.prefix);
   request.to = doc::text_if_set(wish.to);
+  request.reader = doc::text_if_set(wish.reader);
   return request;
 }
 

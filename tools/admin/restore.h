@@ -11,7 +11,7 @@ namespace gabion::admin {
 struct RestoreWish {
   std::string verb;  // the subcommand: status, cancel or enable-rules
   std::string name;  // of the backup; with a subcommand, of the restore
-  std::string tenant, bucket, prefix, at, to;
+  std::string tenant, bucket, prefix, at, to, reader;
   std::optional<std::string> key;
   bool in_place = false, undelete = false, rehearsal = false;
   bool cluster = false;

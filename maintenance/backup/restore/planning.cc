@@ -8,6 +8,7 @@
 
 #include "common/exact_date.h"
 #include "gateway/iam/directory.h"
+#include "gateway/iam/user_lookup.h"
 #include "gateway/objects/names.h"
 #include "maintenance/backup/backups.h"
 #include "maintenance/backup/restore/accounts.h"
@@ -288,25 +289,44 @@ task<Result<void>> check_no_import(const Services& services, const metadata::Buc
   co_return Result<void>();
 }
 
-task<Result<Plan>> plan_bucket(const Services& services, Wish wish, Job job, const std::vector<Job>& known) {
+// Sets the job's buckets, prefix and time. Returns the bucket as it was saved.
+task<Result<metadata::Bucket>> find_source(const Services& services, const Wish& wish, Job& job) {
   if (wish.prefix.size() > kPrefixMax) co_return Error(Errc::invalid, "the prefix is longer than 1024 bytes");
   CO_TRY(const Backup backup, co_await services.backups.find(services.soon(), wish.backup));
   CO_CHECK(co_await services.directory.catch_up(services.soon()));
-  job.set_kind(wish.to.empty() ? KIND_IN_PLACE : KIND_COPY);
   job.set_backup(wish.backup);
   job.set_node(backup.definition.node());
   job.set_prefix(wish.prefix);
   job.set_exact(wish.exact);
   CO_CHECK(name_buckets(services, wish, backup.definition, job));
   CO_TRY(const auto repository, co_await services.backups.open(services.soon(), backup.definition));
-  CO_TRY(const metadata::Bucket saved,
-         co_await choose_bucket(repository, backup.status.protected_until_us(), wish.at, services.clock.wall(), job));
+  co_return co_await choose_bucket(repository, backup.status.protected_until_us(), wish.at, services.clock.wall(), job);
+}
+
+Result<void> set_reader(const Services& services, const std::string& name, const metadata::Bucket& saved, Job& job) {
+  if (!metadata::is_disk(saved.id()) || job.target() == job.bucket()) {
+    return Error(Errc::invalid, "only the copy of a disk under another name can have a reader");
+  }
+  const gateway::iam::TenantPtr tenant = services.directory.tenant(saved.owner());
+  if (!tenant) return Error(Errc::not_found, fmt::format("there is no tenant '{}' here", saved.owner()));
+  TRY(const gateway::iam::User* const user, gateway::iam::find_user(*tenant, name, gateway::iam::Among::enabled));
+  job.set_reader(user->id());
+  return {};
+}
+
+task<Result<Plan>> plan_bucket(const Services& services, Wish wish, Job job, const std::vector<Job>& known) {
+  job.set_kind(wish.to.empty() ? KIND_IN_PLACE : KIND_COPY);
+  CO_TRY(const metadata::Bucket saved, co_await find_source(services, wish, job));
+  if (!wish.reader.empty()) {
+    CO_CHECK(co_await check_level(services, metadata::kLevelHosting));
+    CO_CHECK(set_reader(services, wish.reader, saved, job));
+  }
   const auto live = co_await services.metadata.bucket(services.soon(), job.target());
   if (!live && live.error().code != Errc::not_found) co_return live.error();
   Plan plan;
   if (const Job* const earlier = earlier_job(known, job, saved, live ? &*live : nullptr)) {
     const bool is_same = earlier->source() == job.source() && earlier->prefix() == job.prefix() &&
-                         earlier->exact() == job.exact() && has_same_time(*earlier, job);
+                         earlier->exact() == job.exact() && earlier->reader() == job.reader() && has_same_time(*earlier, job);
     if (!is_same) co_return other_time(*earlier);
     plan.job = *earlier;
     co_return plan;
@@ -366,6 +386,13 @@ task<Result<Plan>> plan_restore(const Services& services, Wish wish, const std::
     plan.question += "Data whose destruction was ordered comes back, and its receipts will say so.";
   }
   co_return plan;
+}
+
+task<Result<Job>> plan_reading(const Services& services, Wish wish) {
+  Job job;
+  job.set_kind(KIND_COPY);
+  CO_CHECK(co_await find_source(services, wish, job));
+  co_return job;
 }
 
 task<Result<Plan>> plan_drill(const Services& services, std::string backup, const std::vector<Job>& known) {

@@ -22,6 +22,7 @@ struct Wish {
   bool undeletes = false;
   bool rehearsal = false;
   std::string to;                // empty: in place
+  std::string reader;            // the name or id of a user who may read the copy of a disk
   std::optional<WallMicros> at;  // nullopt: the latest
   std::string at_text;
   bool dry_run = false;
@@ -35,6 +36,8 @@ struct Plan {
 
 // `known`: all jobs, by id. The references outlive the task.
 task<Result<Plan>> plan_restore(const Services& services, Wish wish, const std::vector<Job>& known);
+// A job that has only the bucket and time of the wish, for open_source(). It is not to be started.
+task<Result<Job>> plan_reading(const Services& services, Wish wish);
 task<Result<Plan>> plan_drill(const Services& services, std::string backup, const std::vector<Job>& known);
 
 }  // namespace gabion::backup::restore

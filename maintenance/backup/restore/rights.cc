@@ -303,6 +303,15 @@ void close_as_copy(metadata::Bucket& bucket, std::string_view name) {
   set_content(bucket, metadata::DOCUMENT_MEMBERS, members.SerializeAsString());
 }
 
+void add_reader(metadata::Bucket& copy, const std::string& user_id) {
+  auto members = parsed_content<Members>(copy, metadata::DOCUMENT_MEMBERS);
+  members.clear_title();
+  Member& reader = *members.add_members();
+  reader.set_id(user_id);
+  reader.set_role(gateway::objects::ROLE_READER);
+  set_content(copy, metadata::DOCUMENT_MEMBERS, members.SerializeAsString());
+}
+
 std::string access_note(const Job& job, const metadata::Bucket& saved) {
   const std::string_view name = gateway::objects::name_in_tenant(job.target());
   if (job.kind() == KIND_IN_PLACE) {
@@ -317,6 +326,7 @@ std::string access_note(const Job& job, const metadata::Bucket& saved) {
         "policies that cover it apply",
         name);
   }
+  if (!job.reader().empty()) return fmt::format("the chosen user finds the disk {} among their disks, and can read it", name);
   const std::string advice =
       metadata::is_disk(saved.id())
           ? fmt::format("To let a user read all of it: gabion admin disk share {} --tenant {} --user USER --role reader", name,

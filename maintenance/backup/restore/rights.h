@@ -26,6 +26,8 @@ std::vector<std::string> keep_common_credentials(Snapshot& snapshot, const Snaps
 // Makes `bucket` the model of a copy `name`. IAM policies that name the original miss a copy, and its files may have had other
 // paths. So it grants nothing, and its policy denies everybody but the tenant's root and the members that it is given later.
 void close_as_copy(metadata::Bucket& bucket, std::string_view name);
+// Makes a user a reader of such a copy of a disk. The copy loses its title, so that the user can tell it from the original.
+void add_reader(metadata::Bucket& copy, const std::string& user_id);
 
 // For the operator: who can use the job's target, and how to change that. `saved` needs no documents.
 std::string access_note(const Job& job, const metadata::Bucket& saved);

@@ -136,6 +136,7 @@ task<Result<void>> set_rights(const Services& services, Source& source, const Jo
   source.notes.push_back(access_note(job, saved));
   if (job.target() != job.bucket()) {
     close_as_copy(saved, job.target());
+    if (!job.reader().empty()) add_reader(saved, job.reader());
     co_return Result<void>();
   }
   const gateway::iam::TenantPtr tenant = services.directory.tenant(saved.owner());

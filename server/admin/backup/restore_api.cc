@@ -9,6 +9,7 @@
 #include "common/exact_date.h"
 #include "common/text.h"
 #include "maintenance/backup/backups.h"
+#include "maintenance/backup/restore/browsing.h"
 #include "maintenance/backup/restore/closed_disks.h"
 #include "maintenance/backup/restore/restores.h"
 #include "maintenance/backup/restore/source.h"
@@ -128,6 +129,13 @@ Result<void> read_restore_location(const doc::BackupRestoreRequest& given, resto
   return {};
 }
 
+Result<std::optional<WallMicros>> restore_time(const std::optional<doc::TimeText>& given) {
+  const std::string at = given ? given->text : "";
+  const std::optional<WallMicros> parsed = parse_exact_date(at);
+  if (!at.empty() && !parsed) return Error(Errc::invalid, fmt::format("'{}' is not a time of RFC 3339", at));
+  return parsed;
+}
+
 Result<restoring::Wish> restore_wish(const doc::BackupRestoreRequest& given) {
   restoring::Wish wish;
   wish.backup = given.backup.value_or("");
@@ -144,9 +152,9 @@ Result<restoring::Wish> restore_wish(const doc::BackupRestoreRequest& given) {
   wish.rehearsal = given.rehearsal == true;
   if (wish.rehearsal && !wish.backup.empty()) return Error(Errc::invalid, "a rehearsal restores a whole repository");
   const bool in_place = given.in_place == true;
-  const std::string at = given.at ? given.at->text : "";
-  wish.at = parse_exact_date(at);
-  if (!at.empty() && !wish.at) return Error(Errc::invalid, fmt::format("'{}' is not a time of RFC 3339", at));
+  TRY(wish.at, restore_time(given.at));
+  wish.reader = given.reader.value_or("");
+  if (!wish.reader.empty() && wish.to.empty()) return Error(Errc::invalid, "reader needs to");
   if (wish.backup.empty()) {
     TRY_OK(read_restore_location(given, wish));
     return wish;
@@ -159,23 +167,57 @@ Result<restoring::Wish> restore_wish(const doc::BackupRestoreRequest& given) {
   return wish;
 }
 
+// The response of the node that alone reaches the backup's repository. Absent if this node does.
+task<Result<std::optional<boost::json::object>>> ask_node_of_backup(RestoreCall& call, std::string name) {
+  const restoring::Services& services = call.restores.services();
+  CO_TRY(const backup::Backup found, co_await services.backups.find(call.ctx, name));
+  const std::uint32_t node = found.definition.node();
+  if (node == 0 || node == services.self) co_return std::nullopt;
+  AdminRequest request;
+  request.method = "POST";
+  request.path = call.sent.path;
+  request.body = boost::json::serialize(call.body);
+  CO_TRY(const AdminAnswer answer, co_await call.ask(call.ctx, NodeId{node}, std::move(request)));
+  CO_TRY(boost::json::object body, answered_body(answer));
+  co_return std::optional(std::move(body));
+}
+
+AdminResult browse_backup(RestoreCall& call, doc::BackupFolderRequest given) {
+  CO_CHECK(check_body(operation_of(doc::kBrowseBackup), call.body));
+  restoring::Wish wish;
+  wish.backup = given.backup;
+  wish.tenant = given.tenant.value_or("");
+  wish.bucket = given.bucket;
+  wish.prefix = given.prefix.value_or("");
+  CO_TRY(wish.at, restore_time(given.at));
+  if (!wish.prefix.empty() && !wish.prefix.ends_with('/')) co_return Error(Errc::invalid, "the prefix must end with a slash");
+  CO_TRY(auto forwarded, co_await ask_node_of_backup(call, wish.backup));
+  if (forwarded) co_return *std::move(forwarded);
+  CO_TRY(const restoring::FolderPage page,
+         co_await restoring::list_folder(call.restores.services(), call.ctx, std::move(wish), given.after.value_or("")));
+  doc::BackupFolder out;
+  out.disk = page.is_disk;
+  out.damaged = page.is_damaged;
+  if (page.has_more) out.next = page.entries.back().key;
+  for (const restoring::ListedEntry& entry : page.entries) {
+    doc::BackupEntry& item = out.items.emplace_back();
+    item.key = entry.key;
+    if (entry.key.ends_with('/')) continue;
+    item.bytes = entry.bytes;
+    item.modified = doc::Time{entry.modified_us};
+  }
+  co_return doc::write(out);
+}
+
 // An undeletion has a path of its own, so that the audit log shows it.
 AdminResult start_restore(RestoreCall& call, doc::BackupRestoreRequest given) {
   // A mistyped dryRun or prefix must not be ignored.
   CO_CHECK(check_body(operation_of(doc::kStartRestore), call.body));
   CO_TRY(restoring::Wish wish, restore_wish(given));
   wish.undeletes = match_route(doc::kStartUndeletion.path, call.sent.path).has_value();
-  const restoring::Services& services = call.restores.services();
   if (!wish.backup.empty()) {
-    CO_TRY(const backup::Backup found, co_await services.backups.find(call.ctx, wish.backup));
-    if (const std::uint32_t node = found.definition.node(); node != 0 && node != services.self) {
-      AdminRequest request;
-      request.method = "POST";
-      request.path = call.sent.path;
-      request.body = boost::json::serialize(call.body);
-      CO_TRY(const AdminAnswer answer, co_await call.ask(call.ctx, NodeId{node}, std::move(request)));
-      co_return answered_body(answer);
-    }
+    CO_TRY(auto forwarded, co_await ask_node_of_backup(call, wish.backup));
+    if (forwarded) co_return *std::move(forwarded);
   }
   CO_TRY(restoring::Plan plan, co_await call.restores.restore(std::move(wish), given.confirmed == true));
   if (plan.question.empty()) co_return doc::write(restore_document(plan.job));
@@ -237,6 +279,7 @@ constexpr std::array kRestoreRoutes = {route_to<RestoreCall, list_restores>(doc:
                                        route_to<RestoreCall, start_restore>(doc::kStartRestore),
                                        route_to<RestoreCall, start_restore>(doc::kStartUndeletion),
                                        route_to<RestoreCall, start_drill>(doc::kStartDrill),
+                                       route_to<RestoreCall, browse_backup>(doc::kBrowseBackup),
                                        route_to<RestoreCall, show_restore>(doc::kGetRestore),
                                        route_to<RestoreCall, list_restore_findings>(doc::kListRestoreFindings),
                                        route_to<RestoreCall, cancel_restore>(doc::kCancelRestore),

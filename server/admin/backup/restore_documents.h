@@ -22,11 +22,12 @@ struct BackupRestoreRequest {
   std::optional<std::string> at_as_given;  // a request that repeats it continues the earlier restore
   std::optional<TimeText> as_of;           // a versioned S3 location is read as it was then
   std::optional<bool> dry_run, confirmed;
+  std::optional<std::string> reader;  // with `to`: a user who may read the copy of a disk
 };
 BOOST_DESCRIBE_STRUCT(BackupRestoreRequest, (),
                       (backup, tenant, bucket, prefix, to, in_place, directory, passphrase, endpoint, repository_bucket,
                        repository_prefix, access_key, secret_key, session_token, region, ca_certificates, at, at_as_given,
-                       dry_run, confirmed, key, as_of, rehearsal))
+                       dry_run, confirmed, key, as_of, rehearsal, reader))
 
 struct DrillRequest {
   std::string backup;
@@ -87,6 +88,31 @@ struct RestoreFindingList {
 };
 BOOST_DESCRIBE_STRUCT(RestoreFindingList, (), (items))
 
+struct BackupFolderRequest {
+  std::string backup, bucket;
+  std::optional<std::string> tenant;
+  std::optional<std::string> prefix;  // empty, or a folder with its final slash
+  std::optional<TimeText> at;         // absent: the latest
+  std::optional<std::string> after;   // `next` of the previous page
+};
+BOOST_DESCRIBE_STRUCT(BackupFolderRequest, (), (backup, bucket, tenant, prefix, at, after))
+
+// The key of a folder ends with a slash, and it has nothing else.
+struct BackupEntry {
+  std::string key;
+  std::optional<std::uint64_t> bytes;
+  std::optional<Time> modified;
+};
+BOOST_DESCRIBE_STRUCT(BackupEntry, (), (key, bytes, modified))
+
+struct BackupFolder {
+  std::vector<BackupEntry> items;
+  bool disk = false;
+  bool damaged = false;  // entries may be missing or outdated
+  std::optional<std::string> next;
+};
+BOOST_DESCRIBE_STRUCT(BackupFolder, (), (items, disk, damaged, next))
+
 inline constexpr Operation<RestoreList> kListRestores{"GET", "restores", "ListRestores",
                                                       "Running and recent restores and drills."};
 inline constexpr Operation<Either<Restore, RestoreQuestion>, BackupRestoreRequest> kStartRestore{
@@ -95,6 +121,8 @@ inline constexpr Operation<Either<Restore, RestoreQuestion>, BackupRestoreReques
     "POST", "restores/undeletions", "StartUndeletion", "The same, against a deletion or an order to destroy."};
 inline constexpr Operation<Restore, DrillRequest> kStartDrill{"POST", "restores/drills", "StartDrill",
                                                               "Restore a sample of a backup as a test."};
+inline constexpr Operation<BackupFolder, BackupFolderRequest> kBrowseBackup{
+    "POST", "restores/folders", "BrowseBackup", "List a folder as a backup has it at some time. Changes nothing."};
 inline constexpr Operation<Restore> kGetRestore{"GET", "restores/{name}", "GetRestore", "The progress of a restore."};
 inline constexpr Operation<RestoreFindingList> kListRestoreFindings{
     "GET", "restores/{name}/findings/{page}", "ListRestoreFindings",

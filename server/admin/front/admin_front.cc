@@ -33,7 +33,7 @@ constexpr std::string_view kRecorded[] = {
     "object", "dryRun", "days", "trust", "shareNamesWith", "email", "blockPublicAccess", "deduplicate", "storageClass",
     "compress", "class", "code", "paused", "bytesPerSecond", "seconds",
     "remote", "type", "followSeconds", "read", "skipAttributes", "disabled",
-    "directory", "keep", "order", "readPercent", "displayName",
+    "directory", "keep", "order", "readPercent", "displayName", "reader",
     "historyDays", "id", "all", "access", "expires", "maxDownloads", "maxFiles", "maxBytes",
     "creators", "codeRequired", "maxDays", "uploads", "bindDn", "base", "userFilter", "confirm",
     "server", "from", "format", "enabled", "defaultFor"};

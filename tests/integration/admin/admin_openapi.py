@@ -249,7 +249,9 @@ def restores(api, tenant, far):
     for backup in ("local", "remote"):
         wait_until(lambda backup=backup: "protectedUntil" in api("GetBackup", backup), 90, "the first pass is over", step=0.1)
     api("StartDrill", backup="local")
-    saved = {"backup": "local", "tenant": "acme", "bucket": "saved", "prefix": "p"}
+    saved = {"backup": "local", "tenant": "acme", "bucket": "saved", "prefix": "p", "reader": ""}
+    folder = {"backup": "local", "tenant": "acme", "bucket": "saved", "prefix": "", "after": "a"}
+    check(api("BrowseBackup", **folder, at=api("ListRestorePoints", "local")["items"][-1]["until"])["items"], "nothing is listed")
     api("ResumeRules", ended(api("StartRestore", **saved, to="saved-copy", confirmed=True)))
     succeeds(tenant.api.s3.put("saved", "plan-b", b"y"))
     at = api("ListRestores")["items"][-1]["at"]

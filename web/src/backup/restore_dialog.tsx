@@ -1,10 +1,13 @@
 // The forms that start a restore: from a backup, or of a whole repository.
 import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
 import { ServerText, commandLine } from "../cluster/action";
-import { post } from "../cluster/api";
+import { get, post } from "../cluster/api";
 import type * as Admin from "../generated/admin";
-import { Checkbox, Command, Dialog, FormDialog, Notice, Select, TextField } from "../kit";
-import { confirm, href, navigate, openDialog, useDraft } from "../kit";
+import { Checkbox, Command, Dialog, FormDialog, Loaded, Notice, Select, TextField } from "../kit";
+import { confirm, href, navigate, openDialog, useDraft, useLoad } from "../kit";
+import { caller } from "../tenant/shared";
+import { BackupBrowser } from "./backup_browser";
 import { ConnectionFields, NO_CONNECTION } from "./connection";
 import { RestoreReport } from "./restore_report";
 import { type Closable, PassphraseField, TimeField, choices, optional, options, timeIn, zonedTime } from "./shared";
@@ -26,20 +29,33 @@ async function startRestore(request: Admin.BackupRestoreRequest, undelete: boole
   return "question" in response ? undefined : response;
 }
 
+function useRestoreTime(startsAtLatest: boolean) {
+  const [{ latest, time }, bind] = useDraft({ latest: startsAtLatest, time: "" });
+  return { latest, at: latest ? undefined : timeIn(time), bind };
+}
+type RestoreTime = ReturnType<typeof useRestoreTime>;
+
+const TimeChoice = ({ when: { latest, bind }, hint }: { when: RestoreTime; hint?: string }) => (
+  <>
+    <Checkbox label={t("latest")} {...bind("latest")} />
+    {!latest && <TimeField required label={t("time")} hint={hint} {...bind("time")} />}
+  </>
+);
+
 interface FormProps extends Closable {
   title: string;
   /** What to restore, as members of the request and as words of the command. */
   request: Admin.BackupRestoreRequest;
   words: string[];
-  timeHint?: string;
+  when: RestoreTime;
+  size?: "wide";
   disabled?: boolean;
   children: ComponentChildren;
 }
 
 /** Adds the choices that every restore has. It stays open behind a dry run, so that the same restore can follow. */
-function RestoreForm({ title, request, words, timeHint, disabled, children, onClose }: FormProps) {
-  const [{ latest, time, undelete, dryRun }, bind] = useDraft({ latest: false, time: "", undelete: false, dryRun: false });
-  const at = latest ? undefined : timeIn(time);
+function RestoreForm({ title, request, words, when: { latest, at }, size, disabled, children, onClose }: FormProps) {
+  const [{ undelete, dryRun }, bind] = useDraft({ undelete: false, dryRun: false });
   const start = async () => {
     const job = await startRestore({ ...request, at, atAsGiven: at, dryRun }, undelete);
     if (!job) return false;
@@ -53,10 +69,8 @@ function RestoreForm({ title, request, words, timeHint, disabled, children, onCl
   };
   const shared = options({ at: latest ? "latest" : (at ?? "TIME"), undelete, "dry-run": dryRun });
   return (
-    <FormDialog {...{ title, disabled, onClose }} submit={t(dryRun ? "startDryRun" : "restore")} onSubmit={start}>
+    <FormDialog {...{ title, size, disabled, onClose }} submit={t(dryRun ? "startDryRun" : "restore")} onSubmit={start}>
       {children}
-      <Checkbox label={t("latest")} {...bind("latest")} />
-      {!latest && <TimeField required label={t("time")} hint={timeHint} {...bind("time")} />}
       <Checkbox label={t("undelete")} hint={t("undeleteHint")} {...bind("undelete")} />
       <Checkbox label={t("dryRun")} hint={t("dryRunHint")} {...bind("dryRun")} />
       <Command text={commandLine("backup", "restore", ...words, ...shared)} />
@@ -64,58 +78,157 @@ function RestoreForm({ title, request, words, timeHint, disabled, children, onCl
   );
 }
 
-const SUBJECTS = ["aBucket", "aPrefix", "anObject", "aTenant"] as const;
+/** The disks and users that a tenant has today. One that no longer exists has none. */
+async function loadTenant(tenant: string) {
+  const [disks, users] = await Promise.all([
+    get("tenants/{tenant}/disks", tenant).catch(() => undefined),
+    get("tenants/{tenant}/users", tenant).catch(() => undefined),
+  ]);
+  return { disks: disks?.items ?? [], users: users?.items.filter(({ state }) => state === "enabled") ?? [] };
+}
+
+const titled = (name: string, title?: string) => [name, title && title !== name ? `${title} (${name})` : name] as const;
+
+const unique = (names: string[]) => [...new Set(names)];
+
+/** The choice if it is offered, or else the first that is. */
+const chosenOf = (offered: string[], choice: string) => (offered.includes(choice) ? choice : (offered[0] ?? choice));
+
+const SUBJECTS = ["aBucket", "aTenant"] as const;
+const PLACES = ["newBucket", "inPlace"] as const;
 
 export function RestoreDialog({ backups, point, onClose }: Closable & { backups: Admin.Backup[]; point?: Admin.RestorePoint }) {
-  const [draft, bind] = useDraft({
+  const [draft, bind] = useDraft(() => ({
     backup: backups[0]?.name ?? "",
     subject: "aBucket" as (typeof SUBJECTS)[number],
     tenant: point?.tenant ?? backups[0]?.tenant ?? "default",
     bucket: point?.bucket ?? "",
     path: "",
-    place: "newBucket" as "newBucket" | "inPlace",
-    to: "",
-  });
-  const { backup, subject, path } = draft;
-  const isTenant = subject === "aTenant";
-  const inPlace = !isTenant && draft.place === "inPlace";
-  // Spaces count in a key. A name of spaces is sent as it is: without a bucket, the request would mean the whole tenant.
+    to: `restored-${new Date().toISOString().slice(0, 19).replace(/[-:]/g, "").replace("T", "-")}`,
+    // Until they are chosen, these follow the other fields.
+    place: undefined as (typeof PLACES)[number] | undefined,
+    reader: undefined as string | undefined,
+  }));
+  const { backup, path } = draft;
+  const when = useRestoreTime(true);
+  const points = useLoad(() => get("backups/{name}/points", backup), [backup]);
+  const saved = points.data?.items ?? [];
+  const tenants = unique(saved.map((one) => one.tenant));
+  const isTenant = draft.subject === "aTenant"; // it may have no bucket, and so is typed
+  const tenant = isTenant ? draft.tenant.trim() : chosenOf(tenants, draft.tenant);
+  const buckets = unique(saved.filter((one) => one.tenant === tenant).map((one) => one.bucket));
+  const bucket = chosenOf(buckets, draft.bucket);
+  const ranges = saved.filter((one) => one.tenant === tenant && one.bucket === bucket);
+  const today = useLoad(async () => (isTenant ? undefined : loadTenant(tenant)), [tenant, isTenant]).data;
+  const { disks = [], users = [] } = today ?? {};
+  const diskNamed = (name: string) => disks.find((one) => one.name === name);
+
+  const isFile = path !== "" && !path.endsWith("/");
+  const isGone = !!ranges.at(-1)?.deleted;
+  // A folder that is restored in place loses what was added since, so that is never the default.
+  const place = draft.place ?? ((isGone ? path === "" : isFile) ? "inPlace" : "newBucket");
+  const inPlace = !isTenant && place === "inPlace";
+  const [savedDisk, setSavedDisk] = useState<string>();
+  const hasReader = !isTenant && !inPlace && (!!diskNamed(bucket) || savedDisk === `${tenant} ${bucket}`);
+  const self = caller().tenant === tenant ? caller().user : undefined;
+  const candidates = [draft.reader, diskNamed(bucket)?.homeOf, self];
+  const reader = candidates.find((name) => name === "" || users.some((user) => user.name === name)) ?? "";
   const names = {
-    tenant: draft.tenant.trim(),
-    bucket: isTenant ? undefined : draft.bucket.trim() || draft.bucket,
-    prefix: subject === "aPrefix" ? path : undefined,
-    key: subject === "anObject" ? path : undefined,
+    tenant,
+    bucket: isTenant ? undefined : bucket,
+    prefix: isTenant || isFile || !path ? undefined : path,
+    key: !isTenant && isFile ? path : undefined,
     to: isTenant || inPlace ? undefined : draft.to.trim(),
+    reader: hasReader ? optional(reader) : undefined,
   };
-  const range = point?.bucket === names.bucket && point?.tenant === names.tenant ? point : undefined;
-  const places = (["newBucket", "inPlace"] as const).map((place) => [place, t(place)] as const);
+  const choose = (field: "backup" | "tenant" | "bucket") => (value: string) => {
+    bind(field).onChange(value);
+    bind("path").onChange("");
+    bind("reader").onChange(undefined);
+  };
+  const range = ranges[0] && t("pointRange", { from: zonedTime(ranges[0].from), until: zonedTime(ranges.at(-1)!.until) });
   return (
     <RestoreForm
       title={t("restoreFromBackup")}
+      size="wide"
       request={{ backup, inPlace, ...names }}
       words={[backup, ...options({ ...names, "in-place": inPlace })]}
-      timeHint={range && t("pointRange", { from: zonedTime(range.from), until: zonedTime(range.until) })}
-      onClose={onClose}
+      // Without a bucket, the request would mean the whole tenant.
+      disabled={!isTenant && (!today || ranges.length === 0)}
+      {...{ when, onClose }}
     >
-      <Select label={t("backup")} options={choices(backups)} {...bind("backup")} />
-      <Select
-        label={t("subject")}
-        hint={isTenant && t("aTenantHint")}
-        options={SUBJECTS.map((one) => [one, t(one)])}
-        {...bind("subject")}
-      />
-      <TextField required label={t("tenant")} {...bind("tenant")} />
-      {!isTenant && (
+      <div class="columns narrow">
+        <Select label={t("backup")} options={choices(backups)} value={backup} onChange={choose("backup")} />
+        <Select
+          label={t("subject")}
+          hint={isTenant && t("aTenantHint")}
+          options={SUBJECTS.map((one) => [one, t(one)])}
+          {...bind("subject")}
+        />
+      </div>
+      {isTenant ? (
         <>
-          <TextField required label={t("bucket")} {...bind("bucket")} />
-          {subject !== "aBucket" && <TextField required label={t(subject === "aPrefix" ? "prefix" : "key")} {...bind("path")} />}
-          <Select label={t("destination")} options={places} {...bind("place")} />
-          {inPlace ? (
-            <Notice tone="warning">{t("inPlaceHint")}</Notice>
-          ) : (
-            <TextField required label={t("newBucketName")} hint={t("newBucketHint")} {...bind("to")} />
-          )}
+          <TextField required label={t("tenant")} {...bind("tenant")} />
+          <TimeChoice when={when} />
         </>
+      ) : (
+        <Loaded of={points}>
+          {() =>
+            saved.length === 0 ? (
+              <Notice>{t("noPoints")}</Notice>
+            ) : (
+              <>
+                <div class="columns narrow">
+                  <Select
+                    label={t("tenant")}
+                    options={tenants.map((name) => titled(name))}
+                    value={tenant}
+                    onChange={choose("tenant")}
+                  />
+                  <Select
+                    label={t("bucketOrDisk")}
+                    options={buckets.map((name) => titled(name, diskNamed(name)?.title))}
+                    value={bucket}
+                    onChange={choose("bucket")}
+                  />
+                </div>
+                <TimeChoice when={when} hint={range} />
+                {(when.latest || when.at) && (
+                  <BackupBrowser
+                    source={{ backup, tenant, bucket, at: when.at }}
+                    onDisk={() => setSavedDisk(`${tenant} ${bucket}`)}
+                    {...bind("path")}
+                  />
+                )}
+                <div class="columns narrow">
+                  <TextField label={t("chosenPath")} placeholder={t("everything")} {...bind("path")} />
+                  <Select
+                    label={t("destination")}
+                    options={PLACES.map((one) => [one, t(one)])}
+                    value={place}
+                    onChange={bind("place").onChange}
+                  />
+                </div>
+                {inPlace ? (
+                  <Notice tone="warning">{t(isFile ? "fileInPlaceHint" : "inPlaceHint")}</Notice>
+                ) : (
+                  <div class="columns narrow">
+                    <TextField required label={t("newBucketName")} hint={!names.reader && t("newBucketHint")} {...bind("to")} />
+                    {hasReader && (
+                      <Select
+                        label={t("reader")}
+                        hint={names.reader && t("readerHint")}
+                        options={[["", t("onlyRoot")], ...users.map(({ name, displayName }) => titled(name, displayName))]}
+                        value={reader}
+                        onChange={bind("reader").onChange}
+                      />
+                    )}
+                  </div>
+                )}
+              </>
+            )
+          }
+        </Loaded>
       )}
     </RestoreForm>
   );
@@ -127,6 +240,7 @@ export function ClusterRestoreDialog({ onClose }: Closable) {
     kind: "aDirectory" as "aDirectory" | "anS3Server",
     ...{ directory: "", path: "", passphrase: "", asOf: "" },
   });
+  const when = useRestoreTime(false);
   const isS3 = draft.kind === "anS3Server";
   const [bucket, ...prefix] = draft.path.trim().split("/").filter(Boolean);
   const directory = draft.directory.trim();
@@ -149,7 +263,7 @@ export function ClusterRestoreDialog({ onClose }: Closable) {
       request={{ passphrase: draft.passphrase, ...(isS3 ? s3 : { directory }) }}
       words={options({ cluster: true, from: from || "DIRECTORY", "passphrase-file": "FILE", "as-of": isS3 && s3.asOf })}
       disabled={!isSecureContext}
-      onClose={onClose}
+      {...{ when, onClose }}
     >
       <p>{t("restoreClusterHint")}</p>
       <Select label={t("repository")} options={kinds} {...bind("kind")} />
@@ -163,6 +277,7 @@ export function ClusterRestoreDialog({ onClose }: Closable) {
         <TextField required label={t("directory")} hint={t("readableDirectoryHint")} {...bind("directory")} />
       )}
       <PassphraseField label={t("passphrase")} {...bind("passphrase")} />
+      <TimeChoice when={when} />
     </RestoreForm>
   );
 }
