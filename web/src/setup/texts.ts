@@ -45,10 +45,29 @@ export const t = defineTexts({
   ],
   masterKey_action: ["Show how to move it", "查看迁移方法"],
   addressField: ["Address that people open", "用户访问的地址"],
-  proxied: ["A proxy on this machine, such as nginx, has the certificate", "证书在本机的代理（如 nginx）上"],
-  addressSettings: [
-    "Set these in the configuration file of each node, restart it, and reload this page.",
-    "请在每个节点的配置文件中加入以下设置，重启节点后刷新此页面。",
+  certificate: ["Certificate", "证书"],
+  letsEncrypt: ["Gabion gets one from Let's Encrypt", "由 Gabion 向 Let's Encrypt 申请"],
+  proxied: ["A proxy on this machine, such as nginx, has it", "在本机的代理（如 nginx）上"],
+  ownCertificate: ["I have it in files", "我已有证书文件"],
+  needsPublicName: [
+    "Let's Encrypt needs a public domain name. Enter one, or choose another certificate.",
+    "Let's Encrypt 需要公网域名。请输入域名，或选择其他证书来源。",
+  ],
+  acmeNeeds: [
+    "Point {host} at this server in DNS, and open ports 80 and {port} to the internet.",
+    "请在 DNS 中将 {host} 指向此服务器，并向互联网开放 80 和 {port} 端口。",
+  ],
+  topSetting: [
+    "In the configuration file, usually /etc/gabion/gabion.toml, put this above the first [table], in place of the present value.",
+    "在配置文件（通常为 /etc/gabion/gabion.toml）中，把这一行放在第一个 [表] 之前，并替换原有的值。",
+  ],
+  tableSettings: [
+    "Add these at the end, or to the tables that exist. Then restart the server, and open the new address.",
+    "把以下内容加到文件末尾；已有的表则加入其中。然后重启服务器，并打开新地址。",
+  ],
+  acmeNotes: [
+    "terms_agreed says that you accept the terms of service of Let's Encrypt. If several nodes share the name, use a proxy.",
+    "terms_agreed 表示你接受 Let's Encrypt 的服务条款。如果多个节点共用此域名，请使用代理。",
   ],
   badAddress: ["Enter an HTTPS address without a path.", "请输入不带路径的 HTTPS 地址。"],
   keyWarning: [

@@ -22,7 +22,10 @@ export const t = defineTexts({
   ],
   byRoot: ["Only the tenant's root user can change these.", "只有租户的 root 用户可以修改这些限制。"],
   byOperator: ["Only the cluster's operator can change these.", "只有集群运维人员可以修改这些限制。"],
-  userLimitsHint: ["A user's quota covers the buckets that the user created.", "用户配额涵盖该用户创建的存储桶。"],
+  userLimitsHint: [
+    "A user's quota counts what this user has written, in any disk or bucket of the tenant.",
+    "用户配额统计该用户在本租户任何网盘或存储桶中写入的内容。",
+  ],
   bytes: ["Storage quota", "容量配额"],
   softBytes: ["Soft storage quota", "容量软配额"],
   objects: ["Object quota", "对象数配额"],

@@ -1,0 +1,98 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { basename } from "node:path";
+import { button, dialog, downloaded, entry, see, shownNames, submit } from "./files_support.mjs";
+import { eventually, given, go, inspect, open, run } from "./harness.mjs";
+
+const CHINESE_PHONE = { language: "zh-CN", dark: true, phone: true };
+const ann = { tenant: "", user: "ann", password: given.password };
+
+async function mistypedAddress() {
+  const page = await open(given.root, "/tenant/users/dora?tab=credentials");
+  await see(page, "dora@frim.test");
+  await inspect(page, "user-address");
+  await button(page, "Invitation link").click();
+  const field = dialog(page).getByLabel("Mail address");
+  assert.equal(await field.inputValue(), "dora@frim.test");
+  await inspect(page, "user-invitation");
+  await field.fill("");
+  await button(page, "Create link").click();
+  await dialog(page).locator("code").waitFor();
+  await submit(page, "Done");
+
+  await button(page, "Change address").click();
+  await eventually(() => field.inputValue(), "");
+  await field.fill("dora@firm.test");
+  await submit(page, "Save");
+  await see(page, "dora@firm.test");
+  await button(page, "Invitation link").click();
+  await button(page, "Send invitation").click();
+  await see(page, "It is being mailed to dora@firm.test");
+  const phone = await open(given.root, "/tenant/users/dora?tab=credentials", CHINESE_PHONE);
+  await button(phone, "邀请链接").click();
+  await see(phone, "发送邀请");
+  await inspect(phone, "user-invitation-zh");
+}
+
+async function restoredFolder() {
+  const page = await open(given.root, "/backups/main");
+  await button(page.getByRole("row", { name: /home-ann/ }), "Restore").click();
+  await button(page, "Offers/").click();
+  await button(page, "2026/").click();
+  await button(page, "Miller.txt").waitFor();
+  await button(page, "Parent folder").click();
+  await button(page, "Prices.txt").waitFor();
+  await eventually(() => page.getByLabel("Who can open the copy").inputValue(), "ann");
+  const copy = await page.getByLabel("Name of the copy").inputValue();
+  await inspect(page, "restore-browse");
+  await button(dialog(page), "Restore").click();
+  await page.getByText("Done", { exact: true }).waitFor();
+
+  const own = await open(ann, "/files");
+  await own.getByRole("link", { name: "Shared disks" }).click();
+  await own.getByRole("link", { name: copy }).click();
+  await eventually(() => shownNames(own), ["Offers"]);
+  await entry(own, "Offers").getByText("Offers", { exact: true }).click();
+  await entry(own, "Prices.txt").waitFor();
+
+  const phone = await open(given.root, "/backups/main", CHINESE_PHONE);
+  await button(phone.getByRole("row", { name: /home-ann/ }), "恢复").click();
+  await button(phone, "Notes.txt").click();
+  await inspect(phone, "restore-browse-zh");
+}
+
+async function installer() {
+  const page = await open(null, given.s3);
+  await page.getByLabel("User name or mail address").fill("ann@firm.test");
+  await page.getByLabel("Password").fill(given.password);
+  await button(page, "Sign in").click();
+  await button(page, "Upload").waitFor();
+  await go(page, "/connect?system=Linux");
+  await see(page, "Ask the administrator");
+  await go(page, "/connect?system=Windows");
+  const name = basename(given.installer);
+  const file = await downloaded(page, () => button(page, `Download ${name}`).click());
+  assert.ok(file.bytes.equals(readFileSync(given.installer)));
+  await inspect(page, "connect-installer");
+  await inspect(await open(ann, "/connect?system=Windows", CHINESE_PHONE), "connect-installer-zh");
+}
+
+async function letsEncrypt() {
+  const page = await open(given.root, "/setup");
+  await button(page, "Show the settings").click();
+  await page.getByLabel("Address that people open").fill("192.0.2.7");
+  await see(page, "needs a public domain name");
+  await page.getByLabel("Address that people open").fill("files.example.com");
+  await see(page, "[acme]");
+  const settings = (text) => text.match(/^(?!contact)[\w[][^#\n]*/gm).map((line) => line.trim());
+  const manual = readFileSync(new URL("../../docs/operate/tls.md", import.meta.url), "utf8");
+  const recipe = manual.match(/Certificates from ACME.*?```toml(.*?)```/s)[1].replace(/^ +/gm, "");
+  assert.deepEqual(settings((await dialog(page).locator("code").allTextContents()).join("\n")), settings(recipe));
+  await inspect(page, "setup-acme");
+  const phone = await open(given.root, "/setup", CHINESE_PHONE);
+  await button(phone, "查看设置").click();
+  await phone.getByLabel("用户访问的地址").fill("files.example.com");
+  await inspect(phone, "setup-acme-zh");
+}
+
+await run(mistypedAddress, restoredFolder, installer, letsEncrypt);
