@@ -81,7 +81,8 @@ def stray_programs(tests, registered):
 
 
 def unused_browser_scripts(tests):
-    users = "".join(path.read_text() for pattern in ("web/*.py", "web/*.mjs") for path in tests.glob(pattern))
+    patterns = ("web/*.py", "web/*.mjs", "integration/sync/*.py")
+    users = "".join(path.read_text() for pattern in patterns for path in tests.glob(pattern))
     for path in sorted(tests.glob("web/*.mjs")):
         if f'"{path.stem}"' not in users and f'/{path.name}"' not in users:
             yield f"tests/web/{path.name}: no script starts or imports it"
