@@ -1,19 +1,23 @@
-"""The installer and the tray for Windows under Wine: installing, the first run, the menu, decisions, an upgrade, and
-uninstalling. GABION_TRAY_SCREENSHOTS saves pictures of the windows."""
+"""The installer and the tray for Windows under Wine: installing, the first run, the menu, decisions, a small drive, an
+upgrade, and uninstalling. GABION_TRAY_SCREENSHOTS saves pictures of the windows."""
 
 import json
 import shutil
+import subprocess
 
 from desktop import SECONDS, Desktop
+from disk_api import parsed
 from disk_tenant import Tenant
-from outcome import check, check_equal, run_test, say, wait_until
-from server import Server
+from nginx import start_shipped_nginx
+from outcome import at_end, can_mount, check, check_equal, run_test, say, wait_until
+from private_ca import issue_certificate
+from server import Server, free_port
 from sync_client import check_same_tree, read_tree, write_tree
-from wine import Wine
+from wine import Wine, windows_path
 
 INSTALLER, SETUP, STATUS = "Gabion Sync (preview) Setup", "Set up Gabion Sync (preview)", "Gabion Sync"
 PASSWORD = 'Correct "horse" 1 '
-MENU = ["Conflicts", "Open folder", "Recent files", "Show status", "Pause", "Add a folder", "Quit"]
+MENU = ["Conflicts", "Open folder", "Recent files", "Show status", "Pause", "Add a folder", "Limit bandwidth", "Quit"]
 RUN_KEY = r"HKCU\Software\Microsoft\Windows\CurrentVersion\Run"
 
 
@@ -31,7 +35,7 @@ class Session:
     def wait_text(self, title, text, picture=None):
         """Also gives that window the focus."""
         wait_until(lambda: text in self.wine.run(self.wine.helper, "texts", title), SECONDS, f"{title!r} says {text!r}", 0.5)
-        pattern = title.replace("(", ".").replace(")", ".") + " ?"
+        pattern = title.replace("(", ".").replace(")", ".").replace("?", ".") + " ?"
         self.desktop.focus(pattern)
         if picture:
             self.desktop.screenshot(pattern, f"windows-{picture}")
@@ -43,10 +47,11 @@ class Session:
     def choose(self, item):
         self.wine.run(self.wine.helper, "menu", str(len(MENU) - MENU.index(item)))
 
+    def status(self):
+        return json.loads(self.wine.run(self.programs / "gabion-sync.exe", "status", "--json"))
+
     def wait_state(self, state):
-        def current():
-            return json.loads(self.wine.run(self.programs / "gabion-sync.exe", "status", "--json"))["state"]
-        wait_until(lambda: current() == state, SECONDS, f"the state is {state}", 0.5)
+        wait_until(lambda: self.status()["state"] == state, SECONDS, f"the state is {state}", 0.5)
 
     def starts_at_login(self):
         return '\\gabion-sync-tray.exe" --autostart' in self.wine.run("reg", "query", RUN_KEY, code=None)
@@ -62,12 +67,14 @@ def install(session):
     check(session.starts_at_login() and list(session.home.rglob("Gabion Sync.lnk")), "the Run key or the shortcut is missing")
 
 
-def first_run(session, server):
+def first_run(session, address, fingerprint):
     desktop = session.desktop
     session.wait_text(SETUP, "Sign &in")
-    for key, text in (("s", server.endpoint), ("u", "alice"), ("t", "acme"), ("p", "wrong")):
+    for key, text in (("s", address), ("u", "alice"), ("t", "acme"), ("p", "wrong")):
         desktop.fill(key, text)
     desktop.press("Return")
+    session.wait_text("Trust this certificate?", fingerprint[:47], "trust")
+    session.click("Trust this certificate?", "Trust it for this server")
     session.wait_text(SETUP, "Sign-in failed", "sign-in")
     desktop.fill("p", PASSWORD)
     desktop.press("Return")
@@ -117,6 +124,51 @@ def withheld_work(session, disk, other_disk):
     check_equal(disk.contents().get(name), b"edited", "the uploaded file")
 
 
+def small_drive(session, disk, drive):
+    desktop, folder = session.desktop, drive / "Work/Team"
+    folder.parent.mkdir()
+    disk.fill({"Contracts/lease.txt": b"lease"} | {f"Photos/{number}.jpg": bytes(1 << 20) for number in range(5)})
+    session.click(STATUS, "&Add a folder…")
+    session.wait_text(SETUP, "home-alice (your files)")
+    desktop.press("shift+Tab", "End")
+    session.wait_text(SETUP, "Gabion-财务")
+    desktop.fill("f", windows_path(folder))
+    desktop.press("Return")
+    session.wait_text("The disk does not fit", "财务 needs", "does-not-fit")
+    session.click("The disk does not fit", "Choose subfolders…")
+    session.wait_text("Choose subfolders", "Only")
+    desktop.press("End", "space")
+    session.wait_text("Choose subfolders", "That fits", "subfolders")
+    session.click("Choose subfolders", "Apply")
+    wait_until(lambda: (folder / "Contracts/lease.txt").exists(), SECONDS, "the chosen subfolder arrives")
+    session.wait_text(STATUS, "Up to date")
+    check_equal(session.status()["folders"][1]["excluded"], ["Photos"], "the exclusions")
+
+    session.click(STATUS, "&Manage…")
+    session.wait_text("home-alice", "Remove this folder…", "manage")
+    session.click("home-alice", "Pause this folder")
+    session.wait_text(STATUS, "1 of 2 folders paused", "one-paused")
+    session.click(STATUS, "&Manage…")
+    session.click("home-alice", "Resume this folder")
+    session.wait_state("idle")
+
+
+def limit_and_sign_in_again(session, alice):
+    desktop = session.desktop
+    session.choose("Limit bandwidth")
+    session.wait_text("Limit bandwidth", "Upload (MB/s)", "bandwidth")
+    desktop.press("9", "Return")
+    wait_until(lambda: session.status()["upload_limit"] == 9_000_000, SECONDS, "uploads are limited", 0.5)
+    (device,) = parsed(alice.call("GET", "devices"))["devices"]
+    check(alice.call("DELETE", "devices", id=device["id"]).ok, "the device is not revoked")
+    write_tree(session.folder, {"later.txt": b"later"})
+    session.click(STATUS, "Sign &in again…")
+    session.wait_text("Sign in again", "acme/alice", "sign-in-again")
+    desktop.xdotool("type", "--delay", "1", "--", PASSWORD)
+    desktop.press("Return")
+    wait_until(lambda: "later.txt" in alice.disk("home-alice").walk(), SECONDS, "the waiting file is uploaded", 0.5)
+
+
 def restart_in_chinese(session):
     session.choose("Quit")
     session.wait_state("off")
@@ -126,6 +178,10 @@ def restart_in_chinese(session):
     session.wait_text("Gabion 同步", "已同步", "status-zh")
     session.click("Gabion 同步", "添加文件夹(&A)…")
     session.wait_text("设置 Gabion 同步（预览版）", "Gabion-home-alice", "folder-zh")
+    session.click("Gabion 同步", "管理(&M)…")
+    session.wait_text("home-alice", "暂停此文件夹", "manage-zh")
+    session.click("home-alice", "选择子文件夹…")
+    session.wait_text("选择子文件夹", "已选择", "subfolders-zh")
     return tray
 
 
@@ -148,8 +204,11 @@ def body(directory):
         alice = tenant.user("alice")
         tenant.set_password("alice", PASSWORD)
         write_tree(session.folder, {f"many/{number}": b"x" for number in range(110)})
+        write_tree(session.folder, {"Notes/todo.txt": b"todo"})
         install(session)
-        first_run(session, server)
+        port, fingerprint = free_port(), issue_certificate(directory, "DNS:localhost")
+        start_shipped_nginx(directory, server, port, free_port())
+        first_run(session, f"localhost:{port}", fingerprint)
         say("the installer and the first run")
         pause_and_conflict(session, alice.disk("home-alice"))
         held_deletions(session, alice.disk("home-alice"))
@@ -157,6 +216,16 @@ def body(directory):
         archive.share("editor", user="alice")
         withheld_work(session, alice.disk("home-alice"), archive)
         say("pause, conflicts, held deletions and withheld work")
+        limit_and_sign_in_again(session, alice)
+        drive = directory / "drive"
+        drive.mkdir()
+        if can_mount(drive):
+            subprocess.run(["mount", "-t", "tmpfs", "-o", "size=4m", "gabion", drive], check=True)
+            at_end.append(lambda: subprocess.run(["umount", "--lazy", drive], check=False))
+            team = tenant.api.create("disk-1", title="财务")
+            team.share("editor", user="alice")
+            small_drive(session, team, drive)
+        say("a bandwidth limit, a new sign-in and a small drive")
         upgrade_and_uninstall(session, restart_in_chinese(session))
 
 
