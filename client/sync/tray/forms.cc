@@ -61,7 +61,7 @@ void Forms::submit(const Form& form, std::vector<Words> commands, const std::str
 void Forms::manage(const std::string& path) {
   const auto found = std::ranges::find(state_.folders, path, &FolderState::path);
   if (found == state_.folders.end()) return;
-  const FolderState folder = *found;
+  const FolderState& folder = *found;
   Form form{one_line(folder.label), short_path(path) + "\n" + message_of(folder)};
   const auto offer = [&](std::string label, char key, std::function<void()> action) {
     form.buttons.push_back({std::move(label), key, [action = std::move(action)](const Form&) { action(); }});

@@ -35,7 +35,7 @@ void Selection::select(std::size_t index, bool is_selected) {
 std::string Selection::summary() const {
   std::uint64_t bytes = total_bytes;
   for (const Subfolder* each : left_out(*this, &Subfolder::is_selected)) bytes -= std::min(bytes, each->bytes);
-  const std::string text = tr("Selected: {} of {}.", "已选择 {}，共 {}。", size_text(bytes), size_text(total_bytes));
+  std::string text = tr("Selected: {} of {}.", "已选择 {}，共 {}。", size_text(bytes), size_text(total_bytes));
   if (!room) return text;
   return text + (bytes <= *room ? tr(" That fits into the {} available.", "可用空间 {}，可以容纳。", size_text(*room))
                                 : tr(" Only {} is available.", "可用空间只有 {}。", size_text(*room)));

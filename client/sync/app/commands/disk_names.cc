@@ -59,14 +59,14 @@ Result<remote::Address> find_disk(const Settings& settings, const std::string& t
   const auto keys = server ? keys_for(settings, server->origin) : server.error();
   if (!keys || path.empty()) return find_server(settings, typed);
 
-  const Result<remote::Address> named = remote::parse_address(server->origin + "/" + path);
+  Result<remote::Address> named = remote::parse_address(server->origin + "/" + path);
   if (named && is_new && !is_bare) return named;
   for (const AccessKey& key : named ? *keys : std::vector<AccessKey>()) {
     const auto root = account_at(settings.server(key)).find(named->disk, "");
     if (root || root.error().code == Errc::unavailable) return named;
   }
   remote::Account account = account_at(settings.server(keys->front()));
-  const Result<remote::Address> titled = find_titled(account, server->origin, path);
+  Result<remote::Address> titled = find_titled(account, server->origin, path);
   if (titled || titled.error().code == Errc::invalid || titled.error().code == Errc::unavailable) return titled;
   if (named) return is_bare ? find_server(settings, typed) : named;
   return titled.error().code == Errc::not_found ? named.error().followed_by(titled.error().message) : titled.error();
