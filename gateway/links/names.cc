@@ -92,11 +92,6 @@ std::string visitor_name(std::string_view name) {
   return out;
 }
 
-bool steers_sync_clients(std::string_view name) {
-  const std::string lower = to_lower(name);
-  return lower.starts_with(".gabionignore") || lower == ".git";
-}
-
 std::string tagged_name(std::string_view name, std::string_view tag) {
   std::size_t dot = name.rfind('.');
   if (dot == 0 || dot == std::string_view::npos || name.size() - dot > kExtensionMax) dot = name.size();

@@ -14,8 +14,6 @@ std::string portable_name(std::string_view name);
 // A portable name that no sync client treats specially, such as an ignore file, a git repository, a database's journal, a
 // conflict copy or a temporary file. Such a name gets a '_' at one end. Applying it again changes nothing.
 std::string visitor_name(std::string_view name);
-// Whether a file of this name changes how sync clients treat the other files of its folder.
-bool steers_sync_clients(std::string_view name);
 
 // "report (TAG).pdf" for "report.pdf", shortened to 255 bytes if necessary. `tag` has at most 32 bytes.
 std::string tagged_name(std::string_view name, std::string_view tag);

@@ -6,6 +6,7 @@
 #include "common/time_judge.h"
 #include "gateway/aws/checksum.h"
 #include "gateway/limits/limiter.h"
+#include "gateway/objects/disks/old_versions.h"
 #include "gateway/objects/disks/shares.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/facts.h"
@@ -50,6 +51,35 @@ task<Outcome<>> bind_upload(const Backend& backend, const Call& call, const std:
   upload.set_if_sequence(current ? current->sequence() : 0);
   CO_TRY(const auto stored, co_await stored_conditions(backend, call, key, conditions));
   co_return co_await check_conditions_early(backend, call, key, stored);
+}
+
+// The bytes may never come, so nothing is reserved or erased for them. In doubt the upload begins, as its parts are checked too.
+task<Outcome<>> check_announced_size(const Backend& backend, const Call& call, std::uint64_t bytes) {
+  limits::Permit* const permit = call.state.permit;
+  if (bytes == 0 || permit == nullptr || !permit->has_quota()) co_return Outcome<>();
+  const metadata::Bucket& bucket = call.bucket.record;
+  CO_CHECK(check_may_store(backend, call, bucket.owner()));
+  if (is_disk(bucket)) {
+    CO_TRY(const auto quotas, answered(call, co_await permit->byte_quotas(bucket.id())));
+    limits::Shortage shortage;
+    for (const limits::ByteQuota& quota : quotas) {
+      if (quota.used + bytes > quota.limit)
+        shortage.missing.bytes = std::max(shortage.missing.bytes, quota.used + bytes - quota.limit);
+    }
+    if (shortage.missing.bytes == 0) co_return Outcome<>();
+    const bool may_fit = co_await could_erase_old_versions(backend, call, std::move(shortage));
+    if (may_fit) co_return Outcome<>();
+  }
+  limits::Growth growth;
+  growth.amount.bytes = bytes;
+  growth.bucket = bucket.id();
+  const Result<void> grown = co_await permit->grow(call.context, std::move(growth));
+  permit->release();
+  if (grown) co_return Outcome<>();
+  if (grown.error().code != Errc::too_large) co_return failure(call, grown.error());
+  // The message names the quota, which is not for somebody who only has a share.
+  if (call.bucket.share) co_return Failure(kQuotaExceeded);
+  co_return Failure(kQuotaExceeded, grown.error().message);
 }
 
 std::string lower_name(metadata::ChecksumAlgorithm algorithm) {
@@ -167,10 +197,7 @@ task<Outcome<BegunUpload>> Uploads::begin(const Call& call, const std::string& k
   const WritingFacts facts(call, &options);
   const StatedFact creates(call, "s3:objectcreationoperation", "false");
   CO_CHECK(co_await require_write(backend_, call, key));
-  if (expected_bytes != 0 && call.state.permit != nullptr) {
-    CO_CHECK(co_await make_room(backend_, call, key, expected_bytes, 0));
-    call.state.permit->release();
-  }
+  CO_CHECK(co_await check_announced_size(backend_, call, expected_bytes));
   CO_CHECK(co_await make_room(backend_, call, key, 0, 1));  // the bytes count part by part
   Destination to;
   to.key = key;

@@ -8,7 +8,6 @@
 #include "gateway/iam/passwords.h"
 #include "gateway/links/codes.h"
 #include "gateway/links/handler.h"
-#include "gateway/links/name_repair.h"
 #include "gateway/links/service.h"
 #include "gateway/links/store.h"
 #include "gateway/links/sweeper.h"
@@ -64,7 +63,6 @@ struct NodeLinks::Parts {
         links(service),
         handler(service, std::move(needs.names_bucket)),
         sweeper(store, needs.storage.metadata(), needs.storage.clock()),
-        name_repair(service, needs.storage.clock()),
         keys(needs.storage.keys()) {
     handler.register_in(needs.storage.registry());
   }
@@ -89,7 +87,6 @@ struct NodeLinks::Parts {
   gateway::links::Links links;
   gateway::links::Handler handler;
   gateway::links::Sweeper sweeper;
-  gateway::links::NameRepair name_repair;
   const gateway::data::KeyStore& keys;
   std::ptrdiff_t destructions_done = 0;
 };
@@ -106,7 +103,6 @@ void NodeLinks::add_routes(gateway::http::Router& router) { router.add(parts_->h
 
 void NodeLinks::add_to(Services& services, const Executor& executor) {
   services.add(Phase::front, executor, parts_->sweeper);
-  services.add(Phase::front, executor, parts_->name_repair);
   services.every(std::chrono::seconds(2), "destroyed-previews", Phase::front, executor,
                  [this] { return parts_->forget_destroyed_previews(); });
 }

@@ -42,7 +42,10 @@ async function restoredFolder() {
   await button(page, "Miller.txt").waitFor();
   await button(page, "Parent folder").click();
   await button(page, "Prices.txt").waitFor();
-  await eventually(() => page.getByLabel("Who can open the copy").inputValue(), "ann");
+  const reader = page.getByLabel("Who can open the copy");
+  await reader.locator("option", { hasText: /^ann$/ }).waitFor({ state: "attached" });
+  assert.equal(await reader.inputValue(), "", "nobody is preselected");
+  await reader.selectOption("ann");
   const copy = await page.getByLabel("Name of the copy").inputValue();
   await inspect(page, "restore-browse");
   await button(dialog(page), "Restore").click();

@@ -64,7 +64,7 @@ async function endingLinks() {
 
   const admin = await open(boss, "/tenant/users/bob");
   await button(admin, "Disable").click();
-  await decline(admin, "Disable bob", both, "losses-user");
+  await decline(admin, "Disable bob", `At least ${both}. Access to shared disks and folders, and links in disks`, "losses-user");
   const phone = await open(alice, "/disks/team", { language: "zh-CN", phone: true });
   await choose(phone, "此文件夹的操作", "成员");
   await button(phone, "移除 bob").click();

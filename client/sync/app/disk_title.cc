@@ -20,10 +20,11 @@ remote::DiskInfo known_title(const Profile& profile, const FolderSettings& folde
   return disk;
 }
 
-remote::DiskInfo renew_title(const Profile& profile, const FolderSettings& folder, remote::Account account) {
+Result<remote::DiskInfo> renew_title(const Profile& profile, const FolderSettings& folder, remote::Account account) {
   remote::DiskInfo known = known_title(profile, folder);
   const Result<remote::DiskInfo> disk = account.describe_disk(folder.disk);
-  if (!disk || (disk->title == known.title && disk->owner == known.owner)) return known;
+  if (!disk) return disk.error();
+  if (disk->title == known.title && disk->owner == known.owner) return known;
   known.title = disk->title;
   known.owner = disk->owner;
   if (make_private_directory(profile.directory_of(folder)))

@@ -10,6 +10,6 @@ namespace gabion::sync::app {
 // Only `name`, `title` and `owner` are set. Until the server has been asked, the title is the name.
 remote::DiskInfo known_title(const Profile& profile, const FolderSettings& folder);
 // Asks the server, and returns known_title(). A failure leaves that as it was.
-remote::DiskInfo renew_title(const Profile& profile, const FolderSettings& folder, remote::Account account);
+Result<remote::DiskInfo> renew_title(const Profile& profile, const FolderSettings& folder, remote::Account account);
 
 }  // namespace gabion::sync::app

@@ -99,7 +99,10 @@ std::string message_of(const Status& status, State state) {
 std::string_view kind_of(const Error& obstacle) {
   if (obstacle.is(kUntrustedCertificate)) return "certificate";
   if (obstacle.is("NoSuchDisk") || obstacle.is("NoSuchBucket") || obstacle.is("AccessDenied")) return "no_access";
-  return obstacle.code == Errc::denied ? "signed_out" : "";
+  // Errc::denied alone may also be a file permission on this computer.
+  constexpr std::array<std::string_view, 4> kBadKey = {"InvalidAccessKeyId", "SignatureDoesNotMatch", "ExpiredToken",
+                                                       "InvalidToken"};
+  return std::ranges::any_of(kBadKey, [&](std::string_view reason) { return obstacle.is(reason); }) ? "signed_out" : "";
 }
 
 json::array warnings_of(const FolderSettings& folder, const Report& report) {

@@ -199,7 +199,8 @@ Result<remote::Server> Settings::server(const FolderSettings& folder) const {
   const AccessKey* key = key_of(folder);
   if (key == nullptr) {
     const std::string tenant = folder.tenant.empty() ? "" : " --tenant " + printable(folder.tenant);
-    return Error(Errc::denied, fmt::format("You are logged out. Run: gabion-sync login {}{}", folder.origin, tenant));
+    return Error(Errc::denied, fmt::format("You are logged out. Run: gabion-sync login {}{}", folder.origin, tenant),
+                 {.reason = "InvalidAccessKeyId"});  // as for a revoked key
   }
   remote::Server out = server(*key);
   out.origin = folder.origin;

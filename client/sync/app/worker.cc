@@ -28,6 +28,7 @@ constexpr Duration kRetryDelayMax = std::chrono::minutes(1);
 // While an editor saves an ignore file, it is empty or absent for a moment. Nothing must be uploaded by those rules.
 constexpr Duration kRulesSettle = std::chrono::seconds(1);
 constexpr Duration kChoreInterval = std::chrono::hours(1);
+constexpr Duration kChoreRetry = std::chrono::seconds(30);
 constexpr WallMicros kFileTimeLag = 20'000;
 constexpr std::size_t kRecentEvents = 20;
 
@@ -262,6 +263,7 @@ Result<> Worker::serve() {
         open_->excludes_since.reset();
       }
       do_chores_if_due();
+      if (const TimePoint now = surroundings_.clock.now(); now < chores_at_) limit = std::min<Duration>(limit, chores_at_ - now);
     }
     if (!readiness || !is_active_) open_->engine->stand_by();
     if (is_stopping()) break;  // the step may have failed for no other reason
@@ -350,9 +352,13 @@ void Worker::do_chores_if_due() {
   if (now < chores_at_ || open_->engine->phase() != Phase::idle || is_stopping()) return;
   chores_at_ = now + kChoreInterval;
   surroundings_.profile.keep_spare_room();
-  remote::DiskInfo disk = renew_title(surroundings_.profile, folder_, {*server_, surroundings_.clock});
+  auto disk = renew_title(surroundings_.profile, folder_, {*server_, surroundings_.clock});
+  if (!disk) {
+    if (disk.error().code != Errc::not_found && disk.error().code != Errc::denied) chores_at_ = now + kChoreRetry;
+    return;
+  }
   const std::lock_guard lock(mutex_);
-  disk_ = std::move(disk);
+  disk_ = *std::move(disk);
 }
 
 void Worker::run_tasks(const Result<>& readiness) {

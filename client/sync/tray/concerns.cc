@@ -65,7 +65,7 @@ std::map<std::string, Concern> concerns_in(const SyncState& state) {
           Tab::problems};
     } else if (folder.obstacle == Obstacle::no_access) {
       concerns["no access " + folder.path] = {tr("You no longer have access to {}", "您已无法访问 {}", one_line(folder.label)),
-                                              tr("Its folder is not synced any more.", "对应的文件夹不再同步。")};
+                                              tr("Syncing resumes if your access returns.", "恢复访问后将继续同步。")};
     } else if (folder.state == "stopped") {
       concerns["stopped " + folder.path] = {tr("The sync of {} has stopped", "{} 的同步已中断", name), details, Tab::recent,
                                             kOutagePatienceUs};

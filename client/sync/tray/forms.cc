@@ -100,7 +100,17 @@ void Forms::confirm_removal(const FolderState& folder) {
                "已保留的文件和尚未上传的更改仍在本机。服务器上的文件不会被删除。")
           : tr("Its files stay on this computer, and nothing is deleted on the server.",
                "其中的文件仍在本机，服务器上的文件也不会被删除。");
-  const auto remove = [this, path = folder.path](const Form& form) { submit(form, {{"remove", "--", path}}); };
+  const auto remove = [this, path = folder.path](const Form& form) {
+    run_client({"remove", "--", path}, "", [this, again = form](const CommandResult& result) mutable {
+      again.error = one_line(result.error);
+      if (!result.error.empty()) return present(again);
+      report_({});
+      // The output may name changes that are lost.
+      present({.title = tr("The folder was removed", "文件夹已移除"),
+               .text = one_line(result.output.substr(0, result.output.find_last_not_of("\r\n") + 1)),
+               .buttons = {{tr("OK", "确定"), 'O', [](const Form&) {}}}});
+    });
+  };
   present({.title = tr("Remove the folder?", "移除文件夹？"),
            .text = tr("{} will no longer be synced with {}. {}", "{} 将不再与 {} 同步。{}", short_path(folder.path),
                       one_line(folder.label), kept),

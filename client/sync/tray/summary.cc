@@ -158,8 +158,10 @@ std::string message_of(const FolderState& folder) {
   if (folder.obstacle == Obstacle::signed_out) return tr("You are signed out. Sign in again.", "您已退出登录，请重新登录。");
   if (folder.obstacle == Obstacle::certificate) return tr("The server's certificate is not trusted.", "服务器的证书不受信任。");
   if (folder.obstacle == Obstacle::no_access) {
-    return tr("It is no longer shared with you, or was deleted. You can remove this folder.",
-              "它已不再与您共享，或已被删除。您可以移除此文件夹。");
+    return tr(
+        "It was deleted, is no longer shared with you, or a policy forbids access, for example from this network. "
+        "Syncing resumes if your access returns.",
+        "它已被删除、不再与您共享，或有策略禁止访问（例如禁止从当前网络访问）。恢复访问后将继续同步。");
   }
   if (folder.state == "failed" && folder.missing_bytes > 0) {
     return tr("{} cannot be downloaded, as this computer is full. Choose fewer subfolders, or free some space.",

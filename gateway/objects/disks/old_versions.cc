@@ -114,7 +114,7 @@ class OldVersions {
   std::vector<OldVersion> found_;
 };
 
-task<Result<bool>> find_and_erase(const Backend& backend, const Call& call, const limits::Shortage& shortage) {
+task<Result<bool>> find_and_erase(const Backend& backend, const Call& call, const limits::Shortage& shortage, bool is_dry_run) {
   const metadata::Bucket& disk = call.bucket.record;
   const auto document = co_await backend.metadata.document(call.context, disk.id(), metadata::DOCUMENT_LIFECYCLE);
   if (!document && document.error().code != Errc::not_found) co_return document.error();
@@ -124,15 +124,13 @@ task<Result<bool>> find_and_erase(const Backend& backend, const Call& call, cons
   OldVersions versions(backend, call, kept == 0 ? UINT64_MAX : now - std::min(now, kept));
   CO_CHECK(co_await versions.find());
   CO_TRY(auto chosen, co_await versions.choose(shortage));
-  if (chosen.empty()) co_return false;
+  if (chosen.empty() || is_dry_run) co_return !chosen.empty();
   LOG(info, "disk", "erasing old versions to make room in a quota", field("disk", disk.name()), field("versions", chosen.size()));
   CO_CHECK(co_await versions.erase(std::move(chosen)));
   co_return true;
 }
 
-}  // namespace
-
-task<bool> erase_old_versions(const Backend& backend, const Call& call, limits::Shortage shortage) {
+task<bool> search_in_turn(const Backend& backend, const Call& call, limits::Shortage shortage, bool is_dry_run) {
   const metadata::Bucket& disk = call.bucket.record;
   if (disk.mfa_delete()) co_return false;
   bool has_waited = false;
@@ -145,12 +143,22 @@ task<bool> erase_old_versions(const Backend& backend, const Call& call, limits::
   const TimePoint began = backend.clock.now();
   // The search that it has waited for may have made room.
   Result<bool> erased = true;
-  if (!has_waited) erased = co_await find_and_erase(backend, call, shortage);
+  if (!has_waited) erased = co_await find_and_erase(backend, call, shortage, is_dry_run);
   if (!erased) LOG(warn, "disk", "cannot erase old versions", field("disk", disk.name()), field("error", erased.error().message));
   const bool may_have_room = erased && *erased;
   const TimePoint now = backend.clock.now();
   backend.scans.end(disk.id(), may_have_room ? now : now + kFutileScanRest * (now - began));
   co_return may_have_room;
+}
+
+}  // namespace
+
+task<bool> erase_old_versions(const Backend& backend, const Call& call, limits::Shortage shortage) {
+  return search_in_turn(backend, call, std::move(shortage), false);
+}
+
+task<bool> could_erase_old_versions(const Backend& backend, const Call& call, limits::Shortage shortage) {
+  return search_in_turn(backend, call, std::move(shortage), true);
 }
 
 }  // namespace gabion::gateway::objects

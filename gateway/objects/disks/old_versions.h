@@ -9,5 +9,7 @@ namespace gabion::gateway::objects {
 // Erases old versions in Call::bucket, and none unless that makes enough room. Returns whether there may be room now. The disk's
 // retention allows this, so the caller needs no right for it. References must outlive the task.
 task<bool> erase_old_versions(const Backend& backend, const Call& call, limits::Shortage shortage);
+// Returns the same, but erases nothing.
+task<bool> could_erase_old_versions(const Backend& backend, const Call& call, limits::Shortage shortage);
 
 }  // namespace gabion::gateway::objects

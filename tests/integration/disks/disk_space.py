@@ -144,6 +144,21 @@ def unfinished_uploads(tenant, disk):
     check_equal(save(una, "file", b"text"), "", "a save after the visitor's upload was discarded")
 
 
+def an_announced_size_erases_nothing(tenant, disk):
+    disk.must("PUT", "settings", {"min_history_days": 0})
+    disk.fill({"Inbox/a": b""})
+    for text in (b"1", b"2", b"3"):
+        save(disk, "thesis", text)
+    limit(tenant, disk, 3.5)
+    visitor = new_link(tenant.server, disk, "Inbox", "upload")
+    ticket = parsed(visitor.request("POST", "uploads", name="film", size=2 * SIZE))["upload"]
+    succeeds(disk.s3.request("POST", f"/{disk.name}/own", [("uploads", "")], headers={"x-gabion-size": str(2 * SIZE)}))
+    check_equal(failure(visitor.request("POST", "uploads", name="huge", size=3 * SIZE))[1], "QuotaExceeded", "too large a size")
+    check_equal(texts(disk, "thesis"), [b"1", b"2", b"3"], "the versions before a byte is sent")
+    parsed(visitor.request("PUT", "parts", bytes(2 * SIZE), upload=ticket, number=1))
+    check_equal(texts(disk, "thesis"), [b"3"], "the versions after the bytes have come")
+
+
 def versions_are_thinned(tenant, disk):
     kept = tenant.api.create("not-thinned", history_days=10_000)
     kept.must("PUT", "settings", {"min_history_days": None})
@@ -161,7 +176,8 @@ def versions_are_thinned(tenant, disk):
 def body(directory):
     with Server(directory / "server", drives=1) as server:
         run_cases(Tenant(server, "acme"), [attributes_cost_nothing, a_thief_cannot_erase_history,
-                                           a_user_makes_room_with_own_versions, a_manager_frees_each_part, unfinished_uploads])
+                                           a_user_makes_room_with_own_versions, a_manager_frees_each_part, unfinished_uploads,
+                                           an_announced_size_erases_nothing])
     with Server(directory / "ageing", drives=1, arguments=["--lifecycle-day", "1", "--lifecycle-interval", "1"]) as server:
         run_cases(Tenant(server, "acme"), [versions_are_thinned])
 

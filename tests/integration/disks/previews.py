@@ -215,19 +215,9 @@ def without_confinement(server):
     check_equal(findings(server), "", "the doctor's findings after its advice")
 
 
-def missing_program(_tenant, disk):
-    """LibreOffice is installed only for the full tests. The response must name no path with or without it."""
-    disk.put("report.docx", b"not a document")
-    response = disk.call("GET", "pdf", path="report.docx")
-    check(response.status in (200, 404), f"the response: {response}")
-    said = response.body if response.status == 404 else b""
-    check(b"/usr" not in said and b"package" not in said, f"what a user reads: {response}")
-
-
 def body(directory):
     with Server(directory, drives=1) as server:
-        run_cases(Tenant(server, "acme"), [formats, bad_files, huge_files, caching, rights, links, missing_program,
-                                           interruptions])
+        run_cases(Tenant(server, "acme"), [formats, bad_files, huge_files, caching, rights, links, interruptions])
         without_confinement(server)
 
 

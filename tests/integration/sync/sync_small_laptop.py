@@ -133,6 +133,9 @@ def pause_one_folder(laptop, home):
     laptop.wait_folder_name("~/Gabion-home-mei")
     desktop.press("alt+y")
     laptop.wait_closed(SETUP)
+    # The new folder rebuilds the submenu, and a click on an item of the old one is lost.
+    submenu = t("Manage folder", "管理文件夹") + " > "
+    wait_until(lambda: sum(text.startswith(submenu) for text in desktop.menu()) == 2, SECONDS, "the menu has both folders", 0.1)
     laptop.manage("p")
     for text in (t("1 of 2 folders paused", "2 个文件夹中有 1 个已暂停"), t("Other folders: ", "其他文件夹：") + UP_TO_DATE):
         desktop.wait_item(text)
@@ -163,7 +166,8 @@ def leave_the_team(laptop, disk):
     desktop = laptop.desktop
     disk.must("DELETE", "members", user="mei")
     disk.put("Contracts/next.txt", b"next")
-    desktop.wait_notification(t("You no longer have access to 财务", "您已无法访问 财务"))
+    number = desktop.wait_notification(t("You no longer have access to 财务", "您已无法访问 财务"))
+    check(t("if your access returns", "恢复访问后") in str(desktop.notifications[number - 1]), "the loss is stated as final")
     desktop.choose(t("Retry now", "立即重试"))
     for text in (t("1 of 2 folders stopped", "2 个文件夹中有 1 个已中断"), t("Other folders: ", "其他文件夹：") + UP_TO_DATE):
         desktop.wait_item(text)
@@ -172,6 +176,7 @@ def leave_the_team(laptop, disk):
     before = read_tree(laptop.team)
     laptop.manage("r")
     laptop.answer(t("Remove the folder?", "移除文件夹？"), "alt+y", picture="remove")
+    laptop.answer(t("The folder was removed", "文件夹已移除"), "alt+o", picture="removed")
     desktop.wait_item(UP_TO_DATE)
     check_equal(len(laptop.computer.status()["folders"]), 1, "the number of folders")
     check_same_tree(read_tree(laptop.team), before, "the removed folder")

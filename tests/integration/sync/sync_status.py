@@ -3,8 +3,8 @@
 import json
 import os
 
-from outcome import check, check_equal
-from sync_client import run_cases
+from outcome import check, check_equal, wait_until
+from sync_client import SECONDS, run_cases
 
 
 def signed_in(scene, name):
@@ -20,6 +20,14 @@ def titled_disk(scene, name, title, reader):
     disk.fill({"Q1/": None, "Q1/from": name.encode()})
     disk.share("reader", user=reader)
     return disk
+
+
+def sync_until_labels(laptop, *labels):
+    """Each run asks for the titles once, and does not wait for a slow answer."""
+    def has_labels():
+        laptop.sync()
+        return tuple(folder["label"] for folder in laptop.status()["folders"]) == labels
+    wait_until(has_labels, SECONDS, f"the labels are {labels}")
 
 
 def titles(scene):
@@ -42,10 +50,8 @@ def titles(scene):
     check_equal(fit["needed_bytes"], len("disk-1"), "the size of a disk, for its reader")
 
     finance.must("PUT", "settings", {"title": "Finance"})
-    laptop.sync()
+    sync_until_labels(laptop, "Finance", "Finance", "R/D plans?/Q1", "Finance")
     laptop.says(f'{server}/disk-1 "Finance"', "status")
-    check_equal([folder["label"] for folder in laptop.status()["folders"]], ["Finance", "Finance", "R/D plans?/Q1", "Finance"],
-                "the labels")
 
 
 def owners(scene):
@@ -58,8 +64,8 @@ def owners(scene):
     check_equal(sorted((disk["title"], disk["owner"], disk["label"]) for disk in shares),
                 [("Offers", "Sales", "Offers (Sales)"), ("Offers", "Support", "Offers (Support)")], "the shares")
     laptop.says("Several disks", "add", laptop.folder, "Offers", code=2)
-    laptop.says('"Offers (Support)"', "add", laptop.folder, "Offers (Support)")
-    laptop.sync()
+    laptop.run("add", laptop.folder, "Offers (Support)")
+    sync_until_labels(laptop, "Offers (Support)")
     check_equal(laptop.tree(), {"from": b"disk-7"}, "the share")
     disk.delete("Offers")
     laptop.sync(code=(3, 9))

@@ -107,6 +107,19 @@ TEST_CASE("the part that a transfer had done before a pause does not shorten the
   CHECK(meter.measure({at(2), {1, 9'800}, 0, 200}).seconds_left == 98);
 }
 
+TEST_CASE("only a missing or refused key counts as being signed out") {
+  const auto kind = [](Error obstacle) {
+    Report report;
+    report.status.phase = Phase::stopped;
+    report.status.obstacle = std::move(obstacle);
+    const auto folder = folder_json({}, report, State::stopped);
+    return folder.contains("obstacle") ? std::string(text_of(folder, "obstacle")) : std::string();
+  };
+  CHECK(kind({Errc::denied, "the drive is read-only"}).empty());
+  CHECK(kind({Errc::denied, "revoked", {.reason = "InvalidAccessKeyId"}}) == "signed_out");
+  CHECK(kind(Settings().server(FolderSettings()).error()) == "signed_out");
+}
+
 TEST_CASE("the status says what a folder waits for, and shows each item once") {
   Report report;
   Status& status = report.status;

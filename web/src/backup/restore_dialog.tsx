@@ -6,7 +6,6 @@ import { get, post } from "../cluster/api";
 import type * as Admin from "../generated/admin";
 import { Checkbox, Command, Dialog, FormDialog, Loaded, Notice, Select, TextField } from "../kit";
 import { confirm, href, navigate, openDialog, useDraft, useLoad } from "../kit";
-import { caller } from "../tenant/shared";
 import { BackupBrowser } from "./backup_browser";
 import { ConnectionFields, NO_CONNECTION } from "./connection";
 import { RestoreReport } from "./restore_report";
@@ -105,9 +104,9 @@ export function RestoreDialog({ backups, point, onClose }: Closable & { backups:
     bucket: point?.bucket ?? "",
     path: "",
     to: `restored-${new Date().toISOString().slice(0, 19).replace(/[-:]/g, "").replace("T", "-")}`,
-    // Until they are chosen, these follow the other fields.
+    reader: "",
+    // Until it is chosen, it follows the other fields.
     place: undefined as (typeof PLACES)[number] | undefined,
-    reader: undefined as string | undefined,
   }));
   const { backup, path } = draft;
   const when = useRestoreTime(true);
@@ -130,9 +129,8 @@ export function RestoreDialog({ backups, point, onClose }: Closable & { backups:
   const inPlace = !isTenant && place === "inPlace";
   const [savedDisk, setSavedDisk] = useState<string>();
   const hasReader = !isTenant && !inPlace && (!!diskNamed(bucket) || savedDisk === `${tenant} ${bucket}`);
-  const self = caller().tenant === tenant ? caller().user : undefined;
-  const candidates = [draft.reader, diskNamed(bucket)?.homeOf, self];
-  const reader = candidates.find((name) => name === "" || users.some((user) => user.name === name)) ?? "";
+  // Nobody is preselected: today's user of a home disk may only be a namesake of the one whose files were saved.
+  const reader = users.some((user) => user.name === draft.reader) ? draft.reader : "";
   const names = {
     tenant,
     bucket: isTenant ? undefined : bucket,
@@ -144,7 +142,7 @@ export function RestoreDialog({ backups, point, onClose }: Closable & { backups:
   const choose = (field: "backup" | "tenant" | "bucket") => (value: string) => {
     bind(field).onChange(value);
     bind("path").onChange("");
-    bind("reader").onChange(undefined);
+    bind("reader").onChange("");
   };
   const range = ranges[0] && t("pointRange", { from: zonedTime(ranges[0].from), until: zonedTime(ranges.at(-1)!.until) });
   return (

@@ -47,10 +47,14 @@ export function DiskLosses({ disk, change, hint }: { disk: string; change: Chang
   return <Loaded of={losses}>{(found) => <LossNotice {...found} hint={hint} />}</Loaded>;
 }
 
-/** Likewise, for the ids of a `user`, a `group` or a `key`. */
+/** Likewise, for the ids of a `user`, a `group` or a `key`. The server counts only some of the links, and no shares. */
 export function AccountLosses({ of: query }: { of: Query }) {
   const losses = useLoad((signal) => sendJson<Disk.Losses>("GET", "disk/losses", { query, signal }).catch(noneIfRefused), []);
-  return <Loaded of={losses}>{(found) => <LossNotice {...found} />}</Loaded>;
+  const notice = ({ links }: Disk.Losses) => {
+    const text = [links > 0 && t("someLinksEnd", { count: links }), !("key" in query) && t("lossesUncounted")].filter(Boolean);
+    return text.length === 0 ? null : <Notice tone={links > 0 ? "warning" : "info"}>{text.join(" ")}</Notice>;
+  };
+  return <Loaded of={losses}>{notice}</Loaded>;
 }
 
 /** Asks only if the change would end something. Resolves to whether to go ahead. */

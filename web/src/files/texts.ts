@@ -116,6 +116,14 @@ export const t = defineTexts({
   ],
 
   linksEnd: ["{count} link will stop working.|{count} links will stop working.", "{count} 个链接将失效。"],
+  someLinksEnd: [
+    "At least {count} link will stop working.|At least {count} links will stop working.",
+    "至少 {count} 个链接将失效。",
+  ],
+  lossesUncounted: [
+    "Access to shared disks and folders, and links in disks that you do not manage, may end without being counted here.",
+    "对共享网盘和文件夹的访问，以及你未管理的网盘中的链接，也可能失效，此处未计入。",
+  ],
   sharesEnd: [
     "{count} share with a user or group will end.|{count} shares with users or groups will end.",
     "与用户或用户组的 {count} 项共享将终止。",

@@ -403,7 +403,8 @@ Result<Exit> add_folder(const Profile& profile, const Arguments& arguments) {
       settings.keys.push_back(key);
     }
     wanted = *folder;
-    disk = renew_title(profile, wanted, account_at(settings.server(key)));  // before the daemon reads it
+    const auto renewed = renew_title(profile, wanted, account_at(settings.server(key)));  // before the daemon reads it
+    disk = renewed ? *renewed : known_title(profile, wanted);
     return {};
   }));
   const bool is_repaired = before && before->id != wanted.id;

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <tuple>
 #include <utility>
 
 #include "client/sync/names.h"
@@ -222,22 +223,18 @@ Result<> FolderChanges::remove(const Seen& entry) {
   return moved;
 }
 
-// The file is checked again under a name that no program uses, as one may have saved it since the first check.
+// The file is checked again under a name that no program uses, as one may have saved it since the first check. That is
+// the name of a conflict copy, so the user finds what a crash leaves.
 Result<> FolderChanges::erase(const Seen& file) {
   TRY(const FoundEntry found, find_unchanged(tree_, file));
-  TRY(const FileHandle folder, tree_.open_folder(kPrivateFolder));
-  const Slot aside{folder.get(), "erasing-" + std::to_string(clock_.wall())};
+  const Slot aside{found.parent.get(), labelled_name(found.name, false, conflict_label(clock_.wall(), "unsynced"))};
   flusher_.changed(parent_path(file.path));
-  flusher_.changed(kPrivateFolder);
   TRY_OK(tree_.rename(found.slot(), aside));
   const bool has_writer = found.file && tree_.has_writer(found.file);
   const Result<Inode> now = tree_.stat(aside);
   const bool is_same = now && same_contents(now->stamp, found.inode.stamp);
   if (!has_writer && is_same && ::unlinkat(aside.folder, aside.name.c_str(), 0) == 0) return {};
-  if (!tree_.rename(aside, found.slot())) {
-    const std::string copy = labelled_name(found.name, false, conflict_label(clock_.wall(), "unsynced"));
-    TRY_OK(tree_.rename(aside, {found.parent.get(), copy}));
-  }
+  std::ignore = tree_.rename(aside, found.slot());  // if its name is taken, it stays as a conflict copy
   return changed_meanwhile();
 }
 
