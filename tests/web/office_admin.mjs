@@ -2,10 +2,12 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { basename } from "node:path";
 import { button, dialog, downloaded, entry, see, shownNames, submit } from "./files_support.mjs";
-import { eventually, given, go, inspect, open, run } from "./harness.mjs";
+import { client, eventually, given, go, inspect, open, run } from "./harness.mjs";
 
 const CHINESE_PHONE = { language: "zh-CN", dark: true, phone: true };
 const ann = { tenant: "", user: "ann", password: given.password };
+const { s3 } = client(given.root);
+const read = async (path) => (await s3("GET", path)).text();
 
 async function mistypedAddress() {
   const page = await open(given.root, "/tenant/users/dora?tab=credentials");
@@ -58,10 +60,35 @@ async function restoredFolder() {
   await entry(own, "Offers").getByText("Offers", { exact: true }).click();
   await entry(own, "Prices.txt").waitFor();
 
+  await go(page, `/tenant/buckets/${copy}`);
+  await button(page, "Delete bucket").click();
+  await button(dialog(page), "Delete").click();
+  await see(page, "can erase it with “Destroy disk”");
+  await button(dialog(page), "Cancel").click();
+  await button(page, "Destroy disk").click();
+  await dialog(page).getByRole("textbox").fill(copy);
+  await inspect(page, "destroy-disk");
+  await submit(page, "Destroy disk");
+  await eventually(async () => (await read("")).includes(copy), false);
+  assert.equal(await read("home-ann/Offers/Prices.txt"), "prices");
+
   const phone = await open(given.root, "/backups/main", CHINESE_PHONE);
   await button(phone.getByRole("row", { name: /home-ann/ }), "恢复").click();
   await button(phone, "Notes.txt").click();
   await inspect(phone, "restore-browse-zh");
+}
+
+async function backupWhileChoosing() {
+  const page = await open(given.root, "/backups/main");
+  await button(page.getByRole("row", { name: /home-ann/ }), "Restore").click();
+  await button(page, "Notes.txt").click();
+  await s3("PUT", "home-ann/Notes.txt", "ruined");
+  const other = await open(given.root, "/backups/main");
+  await button(other, "Back up now").click();
+  await see(other, "All changes before your request are backed up.");
+  await button(dialog(page), "Restore").click();
+  await page.getByText("Done", { exact: true }).waitFor();
+  assert.equal(await read("home-ann/Notes.txt"), "notes");
 }
 
 async function installer() {
@@ -98,4 +125,4 @@ async function letsEncrypt() {
   await inspect(phone, "setup-acme-zh");
 }
 
-await run(mistypedAddress, restoredFolder, installer, letsEncrypt);
+await run(mistypedAddress, restoredFolder, backupWhileChoosing, installer, letsEncrypt);

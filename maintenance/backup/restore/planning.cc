@@ -355,9 +355,12 @@ task<Result<Plan>> plan_bucket(const Services& services, Wish wish, Job job, con
   co_return plan;
 }
 
+// A time that is given as "latest" is the one that was the latest when the operator looked. It rejects no later changes.
+bool has_chosen_time(const Wish& wish) { return wish.at && wish.at_text != "latest"; }
+
 // What followed the time of --as-of may be the attack. Only a recovery with "--at latest" asks for it back.
 task<Result<bool>> implies_chosen_time(const Services& services, const Wish& wish) {
-  if (wish.at || (!wish.to.empty() && wish.to != wish.bucket)) co_return false;
+  if (has_chosen_time(wish) || (!wish.to.empty() && wish.to != wish.bucket)) co_return false;
   if (wish.backup.empty()) co_return wish.location.as_of != 0 && wish.at_text != "latest";
   CO_TRY(const Backup found, co_await services.backups.find(services.soon(), wish.backup));
   co_return found.definition.as_of_us() != 0;
@@ -371,10 +374,10 @@ task<Result<Plan>> plan_restore(const Services& services, Wish wish, const std::
   CO_CHECK(co_await check_level(services, is_new_kind ? metadata::kLevelRestores : metadata::kLevelImports));
   Job job;
   job.set_undeletes(wish.undeletes);
-  if (wish.at) job.set_at_text(wish.at_text.empty() ? exact_date(*wish.at) : wish.at_text);
+  if (has_chosen_time(wish)) job.set_at_text(wish.at_text.empty() ? exact_date(*wish.at) : wish.at_text);
   job.set_dry_run(wish.dry_run);
   CO_TRY(const bool is_implied, co_await implies_chosen_time(services, wish));
-  job.set_leaves_out(wish.at || is_implied);
+  job.set_leaves_out(has_chosen_time(wish) || is_implied);
   if (is_implied) {
     job.mutable_progress()->add_notes(
         "the repository is read as of an earlier time, so later changes are left out: computers set them aside");

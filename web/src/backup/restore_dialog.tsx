@@ -47,16 +47,20 @@ interface FormProps extends Closable {
   request: Admin.BackupRestoreRequest;
   words: string[];
   when: RestoreTime;
+  /** The time of the listing that is shown as the latest state. */
+  listedAt?: string;
   size?: "wide";
   disabled?: boolean;
   children: ComponentChildren;
 }
 
 /** Adds the choices that every restore has. It stays open behind a dry run, so that the same restore can follow. */
-function RestoreForm({ title, request, words, when: { latest, at }, size, disabled, children, onClose }: FormProps) {
+function RestoreForm({ title, request, words, when: { latest, at }, listedAt, size, disabled, children, onClose }: FormProps) {
   const [{ undelete, dryRun }, bind] = useDraft({ undelete: false, dryRun: false });
   const start = async () => {
-    const job = await startRestore({ ...request, at, atAsGiven: at, dryRun }, undelete);
+    // "latest" keeps its meaning for sync clients, which send their later changes to a disk that is created again.
+    const time = listedAt ? { at: listedAt, atAsGiven: "latest" } : { at, atAsGiven: at };
+    const job = await startRestore({ ...request, ...time, dryRun }, undelete);
     if (!job) return false;
     if (!dryRun) return navigate(href(["restores", job.name]));
     await openDialog((close) => (
@@ -66,7 +70,9 @@ function RestoreForm({ title, request, words, when: { latest, at }, size, disabl
     ));
     return false;
   };
-  const shared = options({ at: latest ? "latest" : (at ?? "TIME"), undelete, "dry-run": dryRun });
+  const isWholeInPlace = request.inPlace && !request.key && !request.prefix;
+  const latestWord = listedAt && !isWholeInPlace ? listedAt : "latest";
+  const shared = options({ at: latest ? latestWord : (at ?? "TIME"), undelete, "dry-run": dryRun });
   return (
     <FormDialog {...{ title, size, disabled, onClose }} submit={t(dryRun ? "startDryRun" : "restore")} onSubmit={start}>
       {children}
@@ -118,6 +124,9 @@ export function RestoreDialog({ backups, point, onClose }: Closable & { backups:
   const buckets = unique(saved.filter((one) => one.tenant === tenant).map((one) => one.bucket));
   const bucket = chosenOf(buckets, draft.bucket);
   const ranges = saved.filter((one) => one.tenant === tenant && one.bucket === bucket);
+  // The backup goes on while the form is open, and may save the very damage that is to be undone.
+  const ends = ranges.map(({ until }) => until).sort(); // several buckets may have had the name
+  const listedAt = when.latest && !isTenant ? ends.at(-1) : undefined;
   const today = useLoad(async () => (isTenant ? undefined : loadTenant(tenant)), [tenant, isTenant]).data;
   const { disks = [], users = [] } = today ?? {};
   const diskNamed = (name: string) => disks.find((one) => one.name === name);
@@ -153,7 +162,7 @@ export function RestoreDialog({ backups, point, onClose }: Closable & { backups:
       words={[backup, ...options({ ...names, "in-place": inPlace })]}
       // Without a bucket, the request would mean the whole tenant.
       disabled={!isTenant && (!today || ranges.length === 0)}
-      {...{ when, onClose }}
+      {...{ when, listedAt, onClose }}
     >
       <div class="columns narrow">
         <Select label={t("backup")} options={choices(backups)} value={backup} onChange={choose("backup")} />
@@ -193,7 +202,7 @@ export function RestoreDialog({ backups, point, onClose }: Closable & { backups:
                 <TimeChoice when={when} hint={range} />
                 {(when.latest || when.at) && (
                   <BackupBrowser
-                    source={{ backup, tenant, bucket, at: when.at }}
+                    source={{ backup, tenant, bucket, at: listedAt ?? when.at }}
                     onDisk={() => setSavedDisk(`${tenant} ${bucket}`)}
                     {...bind("path")}
                   />

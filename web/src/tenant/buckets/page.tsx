@@ -2,11 +2,12 @@ import { FolderOpen, Trash2 } from "lucide";
 import { WithEndpoint } from "../../account/endpoint";
 import { bucketUsage, s3 } from "../../api/s3";
 import { server } from "../../api/session";
+import { post } from "../../cluster/api";
 import { DiskLosses } from "../../files/losses";
 import { Button, Card, Copyable, Facts, Loaded, Notice, Page, Stat } from "../../kit";
 import { common, confirm, formatBytes, formatNumber, href, navigate, toast, useLoad } from "../../kit";
 import { LimitsCard } from "../limits";
-import { Sections, explained, mayViewUsage, orElse, pageOf } from "../shared";
+import { Sections, caller, explained, mayViewUsage, orElse, pageOf } from "../shared";
 import { t as shared } from "../texts";
 import { BucketPolicy, PublicAccessBlock } from "./access";
 import { Cors } from "./cors";
@@ -18,7 +19,7 @@ import { t } from "./texts";
 import { UnfinishedUploads } from "./unfinished";
 
 async function deleteBucket(name: string, disk: boolean) {
-  const action = () => explained(s3("DELETE", name), { BucketNotEmpty: t("notEmpty") });
+  const action = () => explained(s3("DELETE", name), { BucketNotEmpty: t(disk ? "diskNotEmpty" : "notEmpty") });
   if (
     !(await confirm({
       title: shared("deleteNamed", { name }),
@@ -35,6 +36,25 @@ async function deleteBucket(name: string, disk: boolean) {
   )
     return;
   toast(shared("deleted", { name }));
+  navigate(pageOf("buckets"), true);
+}
+
+async function destroyDisk(name: string) {
+  const confirmed = await confirm({
+    title: t("destroyNamed", { name }),
+    body: (
+      <>
+        <p>{t("destroyHint")}</p>
+        <DiskLosses disk={name} change={{ nodes: ["root"] }} />
+      </>
+    ),
+    submit: t("destroyDisk"),
+    danger: true,
+    typed: name,
+    action: () => post("kms/destructions", { tenant: caller().tenant, bucket: name }),
+  });
+  if (!confirmed) return;
+  toast(t("destroying", { name }));
   navigate(pageOf("buckets"), true);
 }
 
@@ -63,6 +83,11 @@ export function BucketPage({ name }: { name: string }) {
       <Button icon={Trash2} onClick={() => void deleteBucket(name, bucket.data!.disk)}>
         {t("deleteBucket")}
       </Button>
+      {bucket.data.disk && caller().operator && (
+        <Button icon={Trash2} onClick={() => void destroyDisk(name)}>
+          {t("destroyDisk")}
+        </Button>
+      )}
     </>
   );
   return (

@@ -42,6 +42,17 @@ export const t = defineTexts({
     "Only an empty bucket can be deleted. Its settings are deleted with it.",
     "只能删除空的存储桶，其设置会一并删除。",
   ],
+  diskNotEmpty: [
+    "The disk is not empty. The operator can erase it with “Destroy disk” on this page, or with “gabion admin destroy bucket”.",
+    "网盘不为空。运维人员可以用本页的“销毁网盘”或命令“gabion admin destroy bucket”将其清除。",
+  ],
+  destroyDisk: ["Destroy disk", "销毁网盘"],
+  destroyNamed: ["Destroy {name}?", "销毁 {name}？"],
+  destroyHint: [
+    "All files of this disk are erased, with its trash and history. Only a backup can bring them back.",
+    "此网盘的所有文件及其回收站和历史版本都将被清除，之后只能从备份恢复。",
+  ],
+  destroying: ["{name} is being destroyed. It leaves the list when that is done.", "正在销毁 {name}，完成后它将从列表中消失。"],
   notEmpty: [
     "The bucket is not empty. Delete its objects first, including old versions. A lifecycle rule can do that for you.",
     "存储桶不为空。请先删除其中的对象（包括历史版本），也可以用生命周期规则自动删除。",
