@@ -135,6 +135,7 @@ Selection parse_subfolders(std::string_view json) {
   const Json answer = parse_or_null(json);
   Selection selection;
   selection.total_bytes = number_in(answer, "bytes");
+  if (field(answer, "room_bytes").is_number()) selection.room = number_in(answer, "room_bytes");
   for (const Json& folder : list_in(answer, "subfolders")) {
     const bool is_selected = field(folder, "excluded") != Json(true);
     selection.subfolders.push_back({text_in(folder, "path"), number_in(folder, "bytes"), is_selected, is_selected});

@@ -12,17 +12,18 @@ namespace {
 constexpr std::int64_t kOutagePatienceUs = 60'000'000;
 
 std::string conflicts_id(const FolderState& folder) { return "conflicts " + folder.path; }
+std::string full_id(const FolderState& folder) { return "full " + folder.path; }
 std::string withheld_id(const FolderState& folder) { return "withheld " + folder.path; }
 
 // The concerns that neither begin nor end now. A folder's lists are empty for a moment when it is paused or started, and that of
-// withheld items grows file by file during a sync.
+// withheld items grows file by file during a sync. Downloads do not lack room while they are tried again.
 std::set<std::string> unsettled_in(const SyncState& state) {
   std::set<std::string> ids;
   for (const FolderState& folder : state.folders) {
     if (folder.state == "paused" || folder.state == "scanning") ids.insert(conflicts_id(folder));
     const bool is_at_rest =
         folder.state == "idle" || folder.state == "waiting" || folder.state == "failed" || folder.state == "held";
-    if (!state.running || !is_at_rest) ids.insert(withheld_id(folder));
+    if (!state.running || !is_at_rest) ids.insert({withheld_id(folder), full_id(folder)});
   }
   return ids;
 }
@@ -50,9 +51,9 @@ std::map<std::string, Concern> concerns_in(const SyncState& state) {
                                         folder.conflicts.count};
     }
     if (folder.missing_bytes > 0) {
-      concerns["full " + folder.path] = {
-          tr("There is no more room for {}", "{} 的空间不足", name),
-          tr("Open Gabion Sync to choose fewer subfolders.", "打开 Gabion 同步，减少所选的子文件夹。"), Tab::problems};
+      concerns[full_id(folder)] = {tr("There is no more room for {}", "{} 的空间不足", name),
+                                   tr("Open Gabion Sync to choose fewer subfolders.", "打开 Gabion 同步，减少所选的子文件夹。"),
+                                   Tab::problems};
     } else if (folder.failures.count > 0) {
       concerns["failures " + folder.path] = {tr("Some files of {} cannot be synced", "{} 中部分文件无法同步", name), details,
                                              Tab::problems, kOutagePatienceUs};

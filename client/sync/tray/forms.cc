@@ -94,12 +94,13 @@ void Forms::manage(const std::string& path) {
 }
 
 void Forms::confirm_removal(const FolderState& folder) {
-  const std::string kept =
+  std::string kept =
       folder.is_on_demand
           ? tr("Pinned files and changes that are not uploaded stay on this computer. Nothing is deleted on the server.",
                "已保留的文件和尚未上传的更改仍在本机。服务器上的文件不会被删除。")
           : tr("Its files stay on this computer, and nothing is deleted on the server.",
                "其中的文件仍在本机，服务器上的文件也不会被删除。");
+  if (const std::string unsent = unsent_warning(folder); !unsent.empty()) kept += "\n\n" + unsent;
   const auto remove = [this, path = folder.path](const Form& form) {
     run_client({"remove", "--", path}, "", [this, again = form](const CommandResult& result) mutable {
       again.error = one_line(result.error);
@@ -127,7 +128,7 @@ void Forms::choose_subfolders(const std::string& target, std::optional<std::uint
                          "未选中的文件夹只保留在服务器上。其中的文件会从本机移除，但含有未上传更改的文件除外。"),
               .selection = parse_subfolders(result.output),
               .error = one_line(result.error)};
-    form.selection.room = room;
+    if (room) form.selection.room = room;
     if (!form.selection.subfolders.empty()) {
       form.buttons = {{tr("Apply", "应用"), 'A', [chosen](const Form& filled) { chosen(filled.selection.options()); }}};
     } else {

@@ -174,6 +174,12 @@ std::string message_of(const FolderState& folder) {
   return state_text(overview);
 }
 
+std::string unsent_warning(const FolderState& folder) {
+  if (folder.state != "stopped") return "";
+  return tr("Changes made in {} while it is stopped are not on the server. They exist only on this computer.",
+            "同步中断期间在 {} 中所做的更改不在服务器上，只存在于本机。", short_path(folder.path));
+}
+
 std::string progress_of(const SyncState& state) {
   const auto is_syncing = [](const FolderState& folder) { return folder.state == "syncing"; };
   if (state.remaining_items == 0 || std::ranges::none_of(state.folders, is_syncing)) {
@@ -246,6 +252,7 @@ std::vector<ListRow> folder_rows(const SyncState& state) {
   rows.reserve(state.folders.size());
   for (const FolderState& folder : state.folders) {
     std::string detail = short_path(folder.path) + "\n" + message_of(folder);
+    if (const std::string unsent = unsent_warning(folder); !unsent.empty()) detail += "\n" + unsent;
     for (const std::string& warning : folder.warnings) detail += "\n" + one_line(warning);
     rows.push_back({one_line(folder.label), std::move(detail), folder.path});
   }
@@ -315,9 +322,13 @@ TabContents contents_of(const SyncState& state, Tab tab) {
     return contents(tr("Recent files", "最近的文件"), 0, recent_rows(state),
                     tr("Nothing has been synced yet.", "还没有同步过文件。"));
   if (tab == Tab::problems) {
-    return contents(tr("Not synced", "未同步"), problems_in(state),
-                    joined(joined(note_rows(state, &FolderState::failures), note_rows(state, &FolderState::waiting)),
-                           note_rows(state, &FolderState::unsyncable)),
+    std::vector<ListRow> rows;
+    for (const FolderState& folder : state.folders) {
+      if (folder.state == "stopped") rows.push_back({one_line(folder.label), unsent_warning(folder), folder.path});
+    }
+    for (const auto list : {&FolderState::failures, &FolderState::waiting, &FolderState::unsyncable})
+      rows = joined(std::move(rows), note_rows(state, list));
+    return contents(tr("Not synced", "未同步"), problems_in(state), std::move(rows),
                     tr("No file has a problem.", "没有出现问题的文件。"));
   }
   if (tab == Tab::withheld) {

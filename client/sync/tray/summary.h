@@ -26,6 +26,8 @@ std::string progress_of(const SyncState& state);
 
 // What a folder does, or why it has stopped.
 std::string message_of(const FolderState& folder);
+// For a stopped folder, whose changes the client does not look for. Otherwise empty.
+std::string unsent_warning(const FolderState& folder);
 // For a folder whose account is read-only or suspended.
 std::string account_text(const FolderState& folder);
 

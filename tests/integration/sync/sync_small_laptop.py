@@ -1,6 +1,7 @@
 """From an invitation to a laptop that is too small for its team's disk, with only Chromium and the tray. The script itself uses
 gabion-sync only to read the status. With the argument "zh", the desktop is in Chinese."""
 
+import json
 import os
 import subprocess
 import sys
@@ -108,10 +109,14 @@ def choose_too_much(laptop, disk):
     wait_until(lambda: "Contracts/letter.txt" in disk.walk("Contracts"), SECONDS, "a letter is saved and uploaded", 0.2)
     desktop.wait_item(t("This computer is full", "本机空间已满"))
     laptop.see(STATUS, "full")
+    room = json.loads(laptop.computer.run("subfolders", "--json", laptop.team))["room_bytes"]
+    check((DRIVE_MIB - 8) << 20 < room < DRIVE_MIB << 20, f"the room of a folder that fills its drive: {room}")
     laptop.manage("s", "manage-full")
     laptop.toggle_subfolder(1)
     laptop.wait_excluded("Photos")
     check_equal(sorted(read_tree(laptop.team)), ["Contracts/", "Contracts/lease.txt", "Contracts/letter.txt"], "what stays")
+    told = [title for title, _ in desktop.notifications if t("no more room", "空间不足") in title]
+    check_equal(len(told), 1, "the number of notifications about the full drive")
     check(FILES.keys() <= disk.walk().keys(), "files are gone from the server")
 
 
@@ -173,6 +178,8 @@ def leave_the_team(laptop, disk):
         desktop.wait_item(text)
     wait_until(lambda: desktop.icon_property("IconName") == "gabion-sync-idle", SECONDS, "the icon is that of the other folder")
     laptop.see(STATUS, "share-ended")
+    write_tree(laptop.team, {"Contracts/unsent.txt": b"unsent"})
+    check_equal(laptop.computer.run("status").count("exist only on this computer"), 1, "the warnings about unsent changes")
     before = read_tree(laptop.team)
     laptop.manage("r")
     laptop.answer(t("Remove the folder?", "移除文件夹？"), "alt+y", picture="remove")

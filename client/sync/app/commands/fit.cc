@@ -44,6 +44,14 @@ Result<Fit> measure_fit(remote::Account account, const FolderSettings& folder, s
   return Fit{all - std::min(all, unneeded), drive_space(folder.path)};
 }
 
+std::optional<std::uint64_t> room_of(const FolderSettings& folder) {
+  if (folder.path.empty() || folder.is_on_demand()) return std::nullopt;
+  const DriveSpace drive = drive_space(folder.path);
+  if (drive.total == 0) return std::nullopt;
+  const std::uint64_t all = present_bytes(folder.path) + drive.free;
+  return all - std::min(all, drive.reserve());
+}
+
 std::string describe_fit(const Fit& fit) {
   if (fit.fits()) return fmt::format("The disk fits. It needs {}.", format_size(fit.needed_bytes));
   return fmt::format(

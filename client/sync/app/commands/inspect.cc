@@ -118,6 +118,8 @@ Result<Exit> show_status(const Profile& profile, const Arguments& arguments) {
     const std::string label = folder.as_object().contains("label") ? quoted_label(url, text_of(folder, "label")) : "";
     print_line(fmt::format("{} {} {}{}", text_of(folder, "path"), arrow, url, label));
     print_line("  " + text_of(folder, "message"));
+    if (text_of(folder, "state") == "stopped")
+      print_line("  Changes made here while it is stopped are not on the server. They exist only on this computer.");
     if (const json::value* last = folder.as_object().if_contains("last_run");
         last != nullptr && !status.at("running").as_bool()) {
       print_line(fmt::format("  Last run, {}: {}", time_of(*last), text_of(*last, "message")));

@@ -7,6 +7,7 @@
 
 #include "client/sync/app/commands/commands.h"
 #include "client/sync/app/commands/disk_names.h"
+#include "client/sync/app/commands/fit.h"
 #include "client/sync/app/commands/lookup.h"
 #include "client/sync/app/terminal.h"
 #include "client/sync/app/typed.h"
@@ -84,7 +85,9 @@ Result<Exit> list_subfolders(const Profile& profile, const Arguments& arguments)
     if (!arguments.json) print_line(fmt::format("{:>10}  {}{}", format_size(bytes), path, is_excluded ? " (excluded)" : ""));
   }
   if (arguments.json) {
-    print_json(json::object{{"bytes", total}, {"subfolders", std::move(subfolders)}});
+    json::object out{{"bytes", total}, {"subfolders", std::move(subfolders)}};
+    if (const auto room = room_of(folder)) out["room_bytes"] = *room;
+    print_json(out);
   } else {
     print_line(fmt::format("{:>10}  in all", format_size(total)));
   }
