@@ -38,7 +38,7 @@ constexpr Group kSettingGroups[] = {
 constexpr Group kAdminGroups[] = {
     {"Commands to check the cluster", "status health alarm doctor capacity job trace audit clock"},
     {"Commands for nodes and drives", "cluster node drive scrub repair upgrade"},
-    {"Commands for people and access", "tenant user group key policy role ldap oidc mfa session context"},
+    {"Commands for people and access", "tenant user group key admin-key policy role ldap oidc mfa session context"},
     {"Commands for buckets and files", "bucket object disk lifecycle edge"},
     {"Commands for space and cost", "class quota limit dedup compression compact usage bill"},
     {"Commands for backups and other servers", "backup remote replication import place"},
