@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/crypto/digest.h"
+#include "gateway/aws/authenticate.h"
 #include "gateway/http/forwarded.h"
 #include "gateway/webdav/origins.h"
 

@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "gateway/aws/authenticate.h"
 #include "gateway/objects/disks/shares.h"
 #include "gateway/objects/rules/catalog.h"
 
