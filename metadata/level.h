@@ -88,6 +88,8 @@ inline constexpr Level kLevelRotation = 4;
 inline constexpr Level kLevelSurvival = 5;
 // Also level 5: admin keys, read-only tenants, the job that deletes a tenant, default limits, and usage history in backups.
 inline constexpr Level kLevelHosting = 5;
+// Also level 5: the stamps of folders, which Nextcloud's apps need.
+inline constexpr Level kLevelFolderStamps = 5;
 
 inline constexpr Level kNewestLevel = 5;
 

@@ -87,6 +87,7 @@ class Layer {
   friend class Envelope;
   friend class InnerCall;
   friend class Listener;
+  friend class SyncView;
   const std::unique_ptr<Backend> backend_;
 
  public:

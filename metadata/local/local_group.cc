@@ -356,7 +356,7 @@ task<Result<Statistics>> LocalGroup::statistics(Context ctx) {
 }
 
 task<Result<TreePage>> LocalGroup::tree(Context ctx, TreeRequest request) {
-  const Where where = request.read() == TREE_FIND ? Where::cached_first : Where::reader;
+  const Where where = request.read() == TREE_FIND && !request.with_stamps() ? Where::cached_first : Where::reader;
   return read<TreePage>(ctx, where, [request = std::move(request)](const reads::State& state, ReadMode mode) {
     return reads::tree(state, request, mode);
   });

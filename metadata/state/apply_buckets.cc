@@ -3,6 +3,7 @@
 #include "metadata/level.h"
 #include "metadata/state/apply.h"
 #include "metadata/state/counts.h"
+#include "metadata/state/tree_rows.h"
 #include "ring/ring.h"
 
 namespace gabion::metadata::apply {
@@ -63,8 +64,11 @@ void erase_trim_mark(Transaction& tx, BucketId id) {
   if (tx.totals().level >= kLevelDisks) tx.erase(Table::other, keys::trim_mark(id));
 }
 
-void erase_lock_fences(Transaction& tx, BucketId id) {
+void erase_disk_rows(Transaction& tx, BucketId id) {
   if (is_disk(id) && tx.totals().level >= kLevelDiskMoves) tx.erase(Table::other, keys::lock_fences(id));
+  if (!is_disk(id) || tx.totals().level < kLevelFolderStamps) return;
+  tx.erase(Table::other, keys::change_stamp(id, tree::kRootFolder));
+  tx.erase(Table::other, keys::rename_stamp(id, tree::kRootFolder));
 }
 
 Result<bool> is_within_quotas(Transaction& tx, const CreateBucket& command) {
@@ -179,7 +183,7 @@ Result<CommandResult> delete_bucket(Transaction& tx, const Step& step, DeleteBuc
   erase_documents(tx, bucket);
   erase_count(tx, id);
   erase_trim_mark(tx, id);
-  erase_lock_fences(tx, id);
+  erase_disk_rows(tx, id);
   if (closed_elsewhere) tx.put(Table::other, keys::deleted_bucket(id), {});
   tx.known_buckets().erase(id);
   --tx.totals().buckets;
@@ -212,7 +216,7 @@ Result<CommandResult> close_bucket(Transaction& tx, const Step& step, CloseBucke
     access.set_gone(true);
     erase_count(tx, id);
     erase_trim_mark(tx, id);
-    erase_lock_fences(tx, id);
+    erase_disk_rows(tx, id);
   } else {
     if (!tx.range()->covers(command.from(), command.to())) return refuse(MOVED);
     if (!access.closed() && access.generation() > command.generation()) return refuse(STALE, "generation");

@@ -36,6 +36,7 @@ constexpr char kCompleted = 'k';
 constexpr char kCompletedOrder = 'K';
 constexpr char kLinks = '&';
 constexpr char kLockFences = '#';
+constexpr char kStamp = '%';
 constexpr char kLoan = 'l';
 constexpr char kRemembered = 'm';
 constexpr char kRememberedPlace = 'M';
@@ -242,7 +243,11 @@ std::string folder(BucketId disk, std::uint64_t number) { return numbered_in(kFo
 std::string digests(BucketId disk, std::string_view digest) { return in_bucket(kDigest, disk, digest); }
 std::string moved_content(BucketId disk, std::uint64_t content) { return numbered_in(kMovedContent, disk, content); }
 std::string lock_fences(BucketId disk) { return numbered(kLockFences, disk); }
-std::array<std::string, 5> all_disk_indexes() { return {{{kLockFences}, {kDigest}, {kNode}, {kFolder}, {kMovedContent}}}; }
+std::string change_stamp(BucketId disk, std::uint64_t folder) { return numbered_in(kStamp, disk, folder) + 'c'; }
+std::string rename_stamp(BucketId disk, std::uint64_t folder) { return numbered_in(kStamp, disk, folder) + 'r'; }
+std::array<std::string, 6> all_disk_indexes() {
+  return {{{kLockFences}, {kStamp}, {kDigest}, {kNode}, {kFolder}, {kMovedContent}}};
+}
 std::string followers(BucketId bucket) { return numbered(kFollowers, bucket); }
 std::string all_followers() { return {kFollowers}; }
 std::string version_log(BucketId bucket, std::uint64_t order) { return numbered_in(kVersionLog, bucket, order); }
@@ -330,6 +335,7 @@ InMerge in_merge(char kind) {
     case kUploadOrder:
     case kEndedUsage:
     case kLockFences:
+    case kStamp:
     case kDigest:
     case kNode:
     case kFolder:

@@ -121,7 +121,9 @@ std::string folder(BucketId disk, std::uint64_t number);          // of each fol
 std::string digests(BucketId disk, std::string_view digest);      // prefix; the node id of a live file follows
 std::string moved_content(BucketId disk, std::uint64_t content);  // the sequence and stored key of a version that was moved
 std::string lock_fences(BucketId disk);                           // see lock_fences.h
-std::array<std::string, 5> all_disk_indexes();                    // their prefixes, ascending
+std::string change_stamp(BucketId disk, std::uint64_t folder);    // see TreeEntry.stamp
+std::string rename_stamp(BucketId disk, std::uint64_t folder);    // see TreePage.renamed
+std::array<std::string, 6> all_disk_indexes();                    // their prefixes, ascending
 // Of a manifest that a command removed, from this one on.
 std::string slices_aside(std::uint64_t command, ManifestId manifest, std::uint32_t first);
 std::string all_buckets();

@@ -117,7 +117,11 @@ void Tree::set_aside(const std::string& key, Version version) {
 
 void Tree::index(const std::string& key, Version& row) {
   index_expiry(tx_, step_, bucket_, key, row);
-  if (tree::is_folder(key)) tx_.put(Table::other, keys::folder(bucket_, row.entry().folder()), key);
+  if (tree::is_folder(key)) {
+    tx_.put(Table::other, keys::folder(bucket_, row.entry().folder()), key);
+    stamp(keys::change_stamp(bucket_, row.entry().folder()));
+    stamp(keys::rename_stamp(bucket_, row.entry().folder()));
+  }
   if (!tree::is_live(row)) return;
   tx_.put(Table::other, keys::node(bucket_, row.entry().node()), key);
   const std::string_view digest = tree::digest_of(row);
@@ -127,10 +131,23 @@ void Tree::index(const std::string& key, Version& row) {
 void Tree::unindex(const std::string& key, const Version& row) {
   unindex_expiry(tx_, bucket_, key, row);
   if (tree::is_folder(key)) tx_.erase(Table::other, keys::folder(bucket_, row.entry().folder()));
+  if (tree::is_folder(key) && tx_.totals().level >= kLevelFolderStamps) {
+    tx_.erase(Table::other, keys::change_stamp(bucket_, row.entry().folder()));
+    tx_.erase(Table::other, keys::rename_stamp(bucket_, row.entry().folder()));
+  }
   if (!tree::is_live(row)) return;
   tx_.erase(Table::other, keys::node(bucket_, row.entry().node()));
   const std::string_view digest = tree::digest_of(row);
   if (!digest.empty() && !tree::is_folder(key)) tx_.erase(Table::other, keys::digests(bucket_, digest) + row.entry().node());
+}
+
+// A server that is rolled back uses the same sequences again, but at other times.
+void Tree::stamp(std::string row) {
+  if (tx_.totals().level < kLevelFolderStamps) return;
+  std::string value;
+  append_be64(value, tx_.totals().sequence);
+  append_be64(value, step_.time_us);
+  tx_.put(Table::other, std::move(row), std::move(value));
 }
 
 void Tree::write_entry(const JournalEntry& entry) { tx_.write(Table::journal, keys::journal(bucket_, entry.sequence()), entry); }
@@ -144,6 +161,8 @@ void Tree::write_change(JournalEntry entry, const tree::Walk& walk, std::size_t 
     for (std::size_t i = 0; i < depth; ++i) entry.add_folders(walk.folders[i].row.entry().folder());
   }
   write_entry(entry);
+  stamp(keys::change_stamp(bucket_, tree::kRootFolder));
+  for (std::size_t i = 0; i < depth; ++i) stamp(keys::change_stamp(bucket_, walk.folders[i].row.entry().folder()));
 }
 
 // Journals, under the sequence that was taken last, that a folder of the walk began or ceased to be implied.

@@ -273,6 +273,7 @@ Result<CommandResult> Tree::move(const MoveNode& command) {
   if (refusal) return *std::move(refusal);
   CommandResult result;
   TRY(*result.mutable_version(), tree::is_folder(command.key()) ? move_folder(command, moving) : move_file(command, moving));
+  if (moving.from.last_number() == moving.to.last_number()) stamp(keys::rename_stamp(bucket_, moving.to.last_number()));
   return result;
 }
 

@@ -44,6 +44,7 @@ class TreeReader {
     if (!request_.within().empty()) TRY_OK(enter_top());
     TRY_OK(dispatch());
     if (request_.read() == TREE_TRASH && !page_.entries().empty()) TRY_OK(find_deleters(*store_, request_, page_));
+    if (request_.with_stamps()) TRY_OK(add_stamps());
     return std::move(page_);
   }
 
@@ -140,6 +141,7 @@ class TreeReader {
       case TREE_MOMENT:
       case TREE_ACTIVITY: return feed();
       case TREE_RESULT: return result();
+      case TREE_NUMBERED: return numbered();
       default: return Error(Errc::invalid, "unknown kind of tree read");
     }
   }
@@ -202,6 +204,35 @@ class TreeReader {
     TRY(const Folder* const parent, folder(state.folder()));
     page_.set_placement(std::max(parent->placement, state.is_folder() ? state.revision() : 0));
     return {};
+  }
+
+  Result<void> numbered() {
+    const std::string prefix = keys::node(disk_, request_.text());
+    const auto rows = store_->iterate(Table::other, keys::successor(prefix));
+    rows->seek(prefix);
+    TRY_OK(rows->status());
+    return rows->valid() ? describe_node(rows->value(), *page_.mutable_subject()) : no_such_node();
+  }
+
+  std::uint64_t number_of(const TreeEntry& entry) const {
+    return entry.path().empty() ? root_ : entry.version().entry().folder();
+  }
+
+  Result<void> add_stamp(TreeEntry& entry) {
+    if (!entry.state().is_folder()) return {};
+    TRY(const Row stamp, get_(Table::other, keys::change_stamp(disk_, number_of(entry))));
+    entry.set_stamp(stamp.value_or(""));
+    return {};
+  }
+
+  Result<void> add_stamps() {
+    TRY_OK(add_stamp(*page_.mutable_subject()));
+    for (TreeEntry& entry : *page_.mutable_entries()) TRY_OK(add_stamp(entry));
+    if (page_.subject().state().is_folder()) {
+      TRY(const Row renamed, get_(Table::other, keys::rename_stamp(disk_, number_of(page_.subject()))));
+      page_.set_renamed(renamed.value_or(""));
+    }
+    return read_feed(*store_, request_, top_, page_);
   }
 
   std::string subject_key() const {
@@ -273,8 +304,7 @@ class TreeReader {
   Result<void> children(bool with_deleted) {
     TRY_OK(find_subject(with_deleted));
     if (!page_.subject().state().is_folder()) return with_deleted ? complete_deleted_file() : Result<void>();
-    const std::string prefix =
-        tree::stored_key(page_.subject().path().empty() ? root_ : page_.subject().version().entry().folder(), {});
+    const std::string prefix = tree::stored_key(number_of(page_.subject()), {});
     return scan(prefix, request_.has_after() ? prefix + request_.after().text() : std::string(),
                 [&](std::string_view key, KvIterator& rows) -> Result<void> {
                   if (!with_deleted && !tree::is_folder(key) && has_delete_marker(rows.value())) return {};

@@ -1,4 +1,6 @@
 // The operations of Disks that open, list and create disks.
+#include "gateway/objects/disks/directory.h"
+
 #include <algorithm>
 #include <map>
 
@@ -7,6 +9,7 @@
 #include "common/text.h"
 #include "gateway/iam/record_names.h"
 #include "gateway/limits/limiter.h"
+#include "gateway/objects/disk_restore.h"
 #include "gateway/objects/disks/retention.h"
 #include "gateway/objects/disks/roles.h"
 #include "gateway/objects/disks/rules.h"
@@ -29,15 +32,11 @@ Role role_in(const Backend& backend, const Call& call, const KnownBucket& disk) 
   return authorize(backend, call, disk, "s3:PutBucketAcl", {}) ? ROLE_MANAGER : ROLE_EDITOR;
 }
 
-struct TenantDisks {
-  std::vector<KnownBucket> visible;
-  bool has_home = false;  // also one that the caller may not list
-};
-
 task<Outcome<>> add_shares(const Backend& backend, const Call& call, const KnownBucket& disk, std::size_t most,
                            TenantDisks& out) {
   for (const Share& share : disk.members->shares()) {
     if (out.visible.size() >= most || share_membership(share, *call.identity).role == ROLE_NONE) continue;
+    out.has_closed_share |= !check_open(disk);
     KnownBucket view = disk;
     CO_TRY(view.share,
            answered(call, co_await locate_share(backend, call, disk.record, share_name(disk.record, share), share.node())));
@@ -74,25 +73,6 @@ task<Outcome<TenantDisks>> admit_and_find(const Backend& backend, Call& call) {
   if (!call.identity) co_return Failure(s3::kAccessDenied);
   CO_CHECK(co_await begin_within_limits(backend, call));
   co_return co_await find_disks(backend, call, SIZE_MAX, SIZE_MAX);
-}
-
-std::vector<VisibleDisk> describe_disks(const Backend& backend, const Call& call, const TenantDisks& disks) {
-  std::vector<VisibleDisk> out;
-  for (const KnownBucket& disk : disks.visible) {
-    VisibleDisk& visible = out.emplace_back();
-    visible.record = disk.record;
-    visible.name = disk.name();
-    visible.share = disk.share;
-    if (disk.members) visible.title = disk.share ? disk.share->title : disk.members->title();
-    if (disk.members) visible.whole_title = disk.members->title();
-    visible.role = role_in(backend, call, disk);
-    visible.is_home = !disk.share && disk.record.home_of() == call.identity->id;
-    const bool is_roots = disk.record.maker().empty() && disk.record.home_of().empty();
-    visible.is_member =
-        call.identity->kind == iam::Identity::Kind::root ? is_roots : member_role(disk, *call.identity) != ROLE_NONE;
-    visible.invited = invited_at(disk, *call.identity);
-  }
-  return out;
 }
 
 // Adds what `writer` has stored in these buckets, as one group counts it.
@@ -198,6 +178,33 @@ task<Outcome<std::optional<Entry>>> find_readable(const Backend& backend, const 
 
 }  // namespace
 
+std::vector<VisibleDisk> describe_disks(const Backend& backend, const Call& call, const TenantDisks& disks) {
+  std::vector<VisibleDisk> out;
+  for (const KnownBucket& disk : disks.visible) {
+    VisibleDisk& visible = out.emplace_back();
+    visible.record = disk.record;
+    visible.name = disk.name();
+    visible.share = disk.share;
+    if (disk.members) visible.title = disk.share ? disk.share->title : disk.members->title();
+    if (disk.members) visible.whole_title = disk.members->title();
+    visible.role = role_in(backend, call, disk);
+    visible.is_home = !disk.share && disk.record.home_of() == call.identity->id;
+    const bool is_roots = disk.record.maker().empty() && disk.record.home_of().empty();
+    visible.is_member =
+        call.identity->kind == iam::Identity::Kind::root ? is_roots : member_role(disk, *call.identity) != ROLE_NONE;
+    visible.invited = invited_at(disk, *call.identity);
+  }
+  return out;
+}
+
+task<Outcome<TenantDisks>> find_disks_with_home(const Backend& backend, Call& call) {
+  CO_TRY(TenantDisks disks, co_await admit_and_find(backend, call));
+  if (disks.has_home || !backend.options.home_disks || writer_of(call).empty() || call.scope) co_return disks;
+  CO_TRY(const bool created, co_await create_home(backend, call));
+  if (!created) co_return disks;
+  co_return co_await admit_and_find(backend, call);
+}
+
 bool is_disk(const metadata::Bucket& bucket) { return metadata::is_disk(bucket.id()); }
 
 task<Outcome<>> Disks::open(Call& call, const BucketRef& disk) const {
@@ -220,13 +227,7 @@ task<Outcome<std::vector<VisibleDisk>>> Disks::list(Call& call) const {
 }
 
 task<Outcome<std::vector<VisibleDisk>>> Disks::sign_in(Call& call) const {
-  CO_TRY(TenantDisks disks, co_await admit_and_find(backend_, call));
-  if (!disks.has_home && backend_.options.home_disks && !writer_of(call).empty() && !call.scope) {
-    CO_TRY(const bool created, co_await create_home(backend_, call));
-    if (created) {
-      CO_TRY(disks, co_await admit_and_find(backend_, call));
-    }
-  }
+  CO_TRY(const TenantDisks disks, co_await find_disks_with_home(backend_, call));
   co_return describe_disks(backend_, call, disks);
 }
 

@@ -1,5 +1,7 @@
 // The operations of Trees that read files and folders. A node id says nothing about rights, so what a read finds is authorized
 // by the path that it had in the same snapshot.
+#include "gateway/objects/disks/navigation.h"
+
 #include <algorithm>
 
 #include "common/encoding.h"
@@ -54,29 +56,6 @@ bool may_list_folder_of(const Backend& backend, const Call& call, std::string_vi
   return folder.empty() || may_list(backend, call, action, folder);
 }
 
-// A refusal names no path, and is the same whether or not the node exists.
-task<Outcome<metadata::TreePage>> read_node(const Backend& backend, const Call& call, const NodeRef& ref,
-                                            metadata::TreeRequest request, std::string_view action) {
-  CO_CHECK(co_await renew_rights(backend, call));
-  const bool only_finds = request.read() == metadata::TREE_FIND;
-  if (ref.node) request.set_node(*ref.node);
-  request.set_path(ref.path);
-  const ClusterWait wait(backend, call);
-  auto page = co_await backend.metadata.tree(lookup_context(call), std::move(request));
-  if (!page && page.error().code != Errc::not_found) co_return failure(call, page.error());
-  if (!page) {
-    const bool may_know =
-        ref.node ? require_whole_disk(backend, call, action).has_value() : may_list(backend, call, action, ref.path);
-    co_return may_know ? Failure(s3::kNoSuchKey, "The file or folder does not exist.") : Failure(s3::kAccessDenied);
-  }
-  const Entry& found = page->subject();
-  const bool is_allowed = may_list(backend, call, action, found.path()) ||
-                          (only_finds && !found.path().empty() &&
-                           authorize_tagged(backend, call, call.bucket, "s3:GetObject", found.path(), found.version().tags()));
-  if (!is_allowed) co_return Failure(s3::kAccessDenied);
-  co_return *std::move(page);
-}
-
 task<Outcome<EntryPage>> page_of_node(const Backend& backend, const Call& call, const NodeRef& ref, const PageQuery& query,
                                       metadata::TreeRead read, std::string_view action) {
   metadata::TreeRequest request = tree_request(call.bucket, read);
@@ -109,6 +88,28 @@ task<Outcome<EntryPage>> scan_disk(const Backend& backend, const Call& call, met
 }
 
 }  // namespace
+
+task<Outcome<metadata::TreePage>> read_node(const Backend& backend, const Call& call, const NodeRef& ref,
+                                            metadata::TreeRequest request, std::string_view action) {
+  CO_CHECK(co_await renew_rights(backend, call));
+  const bool only_finds = request.read() == metadata::TREE_FIND;
+  if (ref.node) request.set_node(*ref.node);
+  request.set_path(ref.path);
+  const ClusterWait wait(backend, call);
+  auto page = co_await backend.metadata.tree(lookup_context(call), std::move(request));
+  if (!page && page.error().code != Errc::not_found) co_return failure(call, page.error());
+  if (!page) {
+    const bool may_know =
+        ref.node ? require_whole_disk(backend, call, action).has_value() : may_list(backend, call, action, ref.path);
+    co_return may_know ? Failure(s3::kNoSuchKey, "The file or folder does not exist.") : Failure(s3::kAccessDenied);
+  }
+  const Entry& found = page->subject();
+  const bool is_allowed = may_list(backend, call, action, found.path()) ||
+                          (only_finds && !found.path().empty() &&
+                           authorize_tagged(backend, call, call.bucket, "s3:GetObject", found.path(), found.version().tags()));
+  if (!is_allowed) co_return Failure(s3::kAccessDenied);
+  co_return *std::move(page);
+}
 
 task<Outcome<Entry>> Trees::find(const Call& call, const NodeRef& ref) const {
   CO_TRY(auto page, co_await read_node(backend_, call, ref, tree_request(call.bucket, metadata::TREE_FIND), kList));

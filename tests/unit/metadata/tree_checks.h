@@ -107,6 +107,15 @@ inline std::size_t check_tree(GroupMachine& group, BucketId disk) {
     const std::string prefix = kind + keys::rows_from(disk, {});
     for (const auto& [rest, value] : rows_below(group.store(), Table::other, prefix)) indexes[prefix + rest] = value;
   }
+  // Only the root and folders that have a row may have stamps.
+  const auto forget_stamps = [&](std::uint64_t folder) {
+    indexes.erase(keys::change_stamp(disk, folder));
+    indexes.erase(keys::rename_stamp(disk, folder));
+  };
+  forget_stamps(tree::kRootFolder);
+  for (const auto& [row, key] : expected) {
+    if (row.starts_with(keys::folder(disk, 0).substr(0, 1))) forget_stamps(load_be64(row.data() + row.size() - 8));
+  }
   REQUIRE(indexes == expected);
   REQUIRE(reads::counts(group.state(), {{disk}, group.range().from}, ReadMode::wait).value().counts.front() == count);
   return rows;

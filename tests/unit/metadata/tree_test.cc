@@ -277,6 +277,42 @@ TEST_CASE("random commands keep a disk's tree, indexes and feed consistent, and 
   CHECK(restored > 5);
 }
 
+// Adds the stamp of each live folder, by node, with a description of all that is below it.
+std::string add_stamped(const DiskWorld& w, const std::string& path, std::map<std::string, std::string>& contents_by_stamp) {
+  TreeRequest request = tree_read(w.disk, TREE_CHILDREN, path);
+  request.set_with_stamps(true);
+  const TreePage page = reads::tree(w.group.state(), request, ReadMode::wait).value();
+  std::string contents;
+  for (const TreeEntry& entry : page.entries()) {
+    const NodeState& state = entry.state();
+    contents += state.name() + state.node() + std::to_string(state.content()) + "{";
+    if (state.is_folder()) contents += add_stamped(w, entry.path(), contents_by_stamp);
+    contents += "}";
+  }
+  const std::string stamp = page.subject().state().node() + page.subject().stamp();
+  REQUIRE(contents_by_stamp.try_emplace(stamp, contents).first->second == contents);
+  return contents;
+}
+
+TEST_CASE("a folder never has the same stamp for different contents, also if it is older than stamps") {
+  for (std::uint64_t seed = 0; seed < 30; ++seed) {
+    CAPTURE(seed);
+    DiskWorld w;
+    w.group.apply(raise_level(kLevelSeenDeletions));
+    RandomPaths paths{std::mt19937_64(seed)};
+    std::map<std::string, std::string> contents_by_stamp;
+    for (int i = 0; i < 40; ++i) w.group.apply(random_level_3_change(paths, w, i));
+    w.group.apply(raise_level(kLevelFolderStamps));
+    for (int i = 40; i < 150; ++i) {
+      CAPTURE(i);
+      add_stamped(w, {}, contents_by_stamp);
+      w.group.apply(random_level_3_change(paths, w, i));
+      check_tree(w.group, w.disk);
+    }
+    CHECK(contents_by_stamp.size() > 20);
+  }
+}
+
 TEST_CASE("a disk that is restored row by row has the same nodes, versions and trash, in whatever order the paths come") {
   for (std::uint64_t seed = 0; seed < 12; ++seed) {
     CAPTURE(seed);
