@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "gateway/disk/rendering.h"
+#include "gateway/favorites/own_favorites.h"
 #include "gateway/iam/directory.h"
 #include "gateway/iam/people.h"
 #include "gateway/links/links.h"
@@ -58,7 +59,8 @@ task<Outcome<>> Marks::load() {
   is_wanted_ = true;
   load_members(*tenant);
   if (request_.bucket.policy) readers_.emplace(service_.layer, request_);
-  if (auto seen = co_await read_favorites(service_, request_); seen && service_.layer.disks.has_marks()) seen_ = *std::move(seen);
+  const favorites::OwnFavorites own(service_.layer, service_.favorites, request_);
+  if (auto seen = co_await own.read(); seen && service_.layer.disks.has_marks()) seen_ = *std::move(seen);
   is_incomplete_ = !co_await load_links(*tenant);
   co_return Outcome<>();
 }
@@ -202,7 +204,8 @@ task<Outcome<>> mark_seen(const Service& service, Request& request) {
     record.set_seen_joined(service.layer.disks.invited(request));
     if (sequence) note_seen_folder(record, node, *sequence);
   };
-  CO_CHECK(co_await update_favorites(service, request, edit));
+  const favorites::OwnFavorites own(service.layer, service.favorites, request);
+  CO_CHECK(co_await own.update(edit));
   co_return co_await request.respond(json::object());
 }
 

@@ -17,10 +17,6 @@
 
 namespace gabion::gateway::disk {
 
-// The caller's favorites and what it has seen in Request::bucket. In favorites.cc.
-task<Outcome<favorites::Record>> read_favorites(const Service& service, const Request& request);
-task<Outcome<>> update_favorites(const Service& service, const Request& request, favorites::Store::Edit edit);
-
 class Marks {
  public:
   Marks(const Service& service, const Request& request) : service_(service), request_(request) {}

@@ -177,21 +177,7 @@ struct Performance {
     CO_TRY(const Entry entry, co_await subject());
     if (entry.state().is_folder()) co_return invalid("Only a file has a history.");
     const objects::ObjectRef earlier(entry.path(), objects::revision_text(call.version_ids, op.revision));
-    objects::ReadOptions reading;
-    reading.with_content = false;
-    CO_TRY(const metadata::Object found, co_await layer.objects.inspect(call, "s3:GetObject", earlier, reading));
-    Entry original = entry;
-    *original.mutable_version() = found.version;
-    const metadata::DiskEntry& of = found.version.entry();
-    original.mutable_state()->set_content(of.content());
-    original.mutable_state()->set_size(found.version.size());
-    original.mutable_state()->set_mode(of.mode());
-    original.mutable_state()->set_mtime_ns(objects::mtime_of(found.version));
-    objects::WriteOptions options;
-    options.conditions.emplace().set_if_node(op.node);
-    if (op.if_revision) options.conditions->set_if_sequence(*op.if_revision);
-    const objects::BucketRef disk = files::disk_of(call);
-    co_return co_await files::copy_file(layer, call, disk, original, earlier.version, entry.path(), std::move(options));
+    co_return co_await files::revert(layer, call, entry, earlier, op.if_revision);
   }
 
   task<Outcome<Version>> copy() const {

@@ -15,16 +15,10 @@ task<Outcome<>> get_preview(const Service& service, Request& request) {
   CO_TRY(const objects::Entry file, co_await layer.trees.find(request, ref));
   request.subject = file.path();
   if (links::is_folder(file)) co_return invalid("This is a folder, not a file.");
-  objects::ObjectRef version(file.path());
-  if (const std::string* const revision = request.parameter("revision")) version.version = *revision;
-  const objects::ReadOptions options;
-  CO_TRY(const objects::OpenObject object, co_await layer.objects.open(request, version, options));
-  if (!version.version && object.version().entry().node() != file.state().node()) co_return Failure(links::kMovedMeanwhile);
-  const std::string& name = file.state().name();
-  CO_TRY(previews::Preview preview, co_await service.links.service().previews.get(request, object, name, wanted));
-  CO_CHECK(co_await layer.objects.authorize(request, "s3:GetObject", version));
+  const std::string* const revision = request.parameter("revision");
+  CO_TRY(previews::Preview preview, co_await links::preview_of(service.links.service(), request, file, revision, wanted));
   links::set_private_headers(request.exchange);
-  co_return co_await links::send_preview(request.exchange, request.target, name, std::move(preview));
+  co_return co_await links::send_preview(request.exchange, request.target, file.state().name(), std::move(preview));
 }
 
 }  // namespace gabion::gateway::disk

@@ -162,6 +162,25 @@ task<Outcome<metadata::Version>> copy_file(const Layer& layer, const Call& call,
   return copy_file_into(layer, call, disk_of(call), std::move(source), std::move(copy), file);
 }
 
+task<Outcome<metadata::Version>> revert(const Layer& layer, const Call& call, const Entry& file,
+                                        const objects::ObjectRef& earlier, std::optional<std::uint64_t> if_revision) {
+  objects::ReadOptions reading;
+  reading.with_content = false;
+  CO_TRY(const metadata::Object found, co_await layer.objects.inspect(call, "s3:GetObject", earlier, reading));
+  Entry original = file;
+  *original.mutable_version() = found.version;
+  const metadata::DiskEntry& of = found.version.entry();
+  original.mutable_state()->set_content(of.content());
+  original.mutable_state()->set_size(found.version.size());
+  original.mutable_state()->set_mode(of.mode());
+  original.mutable_state()->set_mtime_ns(objects::mtime_of(found.version));
+  objects::WriteOptions options;
+  options.conditions.emplace().set_if_node(file.state().node());
+  if (if_revision) options.conditions->set_if_sequence(*if_revision);
+  const objects::BucketRef disk = disk_of(call);
+  co_return co_await copy_file(layer, call, disk, original, earlier.version, file.path(), std::move(options));
+}
+
 task<Outcome<metadata::Version>> copy_content(const Layer& layer, const Call& call, const objects::BucketRef& from,
                                               const Entry& file, const std::string& to, objects::WriteOptions options) {
   objects::Source source;

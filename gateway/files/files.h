@@ -82,6 +82,10 @@ task<Outcome<metadata::Version>> copy_file(const Layer& layer, const Call& call,
                                            const Entry& file, std::optional<std::string> version, const std::string& to,
                                            objects::WriteOptions options);
 
+// Makes a copy of an earlier version at the path of a live file its current version.
+task<Outcome<metadata::Version>> revert(const Layer& layer, const Call& call, const Entry& file,
+                                        const objects::ObjectRef& earlier, std::optional<std::uint64_t> if_revision);
+
 // A new folder with the attributes of another and without its children, as a step of `call` in the disk `into`.
 task<Outcome<metadata::Version>> copy_folder_itself(const Layer& layer, const Call& call, const objects::BucketRef& into,
                                                     const Entry& folder, const std::string& to, std::string node,

@@ -2,6 +2,8 @@
 
 #include "common/text.h"
 #include "gateway/links/sender.h"
+#include "gateway/links/service.h"
+#include "gateway/links/subtree.h"
 #include "gateway/links/visit.h"
 
 namespace gabion::gateway::links {
@@ -25,6 +27,19 @@ Outcome<previews::Rendition> wanted_rendition(const s3::RequestTarget& target) {
   if (side != previews::kTileSide && side != previews::kScreenSide) return Failure(kBadVisit, "'size' must be 360 or 1600.");
   if (page == 0 || page > kPreviewPagesMax) return Failure(kBadVisit, "'page' must be a number from 1 to 10000.");
   return previews::Rendition{static_cast<unsigned>(side), static_cast<unsigned>(page)};
+}
+
+task<Outcome<previews::Preview>> preview_of(const Service& service, const objects::Call& call, const objects::Entry& file,
+                                            const std::string* revision, previews::Rendition wanted) {
+  const objects::Objects& store = service.layer.objects;
+  objects::ObjectRef version(file.path());
+  if (revision != nullptr) version.version = *revision;
+  const objects::ReadOptions options;
+  CO_TRY(const objects::OpenObject object, co_await store.open(call, version, options));
+  if (!version.version && object.version().entry().node() != file.state().node()) co_return Failure(kMovedMeanwhile);
+  CO_TRY(previews::Preview preview, co_await service.previews.get(call, object, file.state().name(), wanted));
+  CO_CHECK(co_await store.authorize(call, "s3:GetObject", version));
+  co_return preview;
 }
 
 task<Outcome<>> send_preview(http::Exchange& exchange, const s3::RequestTarget& target, std::string name,

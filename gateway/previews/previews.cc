@@ -197,6 +197,11 @@ std::optional<std::string> Previews::problem() const {
   return usable || !parts_->enabled ? std::nullopt : std::optional(usable.error().message);
 }
 
+bool Previews::takes(std::string_view name, std::uint64_t size) const {
+  const std::optional<FileType> type = type_of(name);
+  return type && size != 0 && (size <= kInputBytesMax || type->kind == Kind::video) && parts_->check_available(type->kind);
+}
+
 task<Outcome<Preview>> Previews::get(const objects::Call& call, const objects::OpenObject& file, std::string name,
                                      Rendition wanted) {
   const std::optional<FileType> type = type_of(name);

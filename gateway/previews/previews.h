@@ -32,6 +32,8 @@ class Previews {
 
   // Why previews fail although they are enabled. A missing optional program is no problem.
   std::optional<std::string> problem() const;
+  // Whether get() would try to make a thumbnail of such a file.
+  bool takes(std::string_view name, std::uint64_t size) const;
   // It may wait for a long time, so the caller checks its rights again afterwards.
   task<objects::Outcome<Preview>> get(const objects::Call& call, const objects::OpenObject& file, std::string name,
                                       Rendition wanted);
