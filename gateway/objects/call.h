@@ -221,6 +221,7 @@ class Call {
   std::string token;                         // on a disk: makes the call's change idempotent. See Disks::find_result()
   std::vector<std::string> lock_tokens;      // of the WebDAV locks that the request has named
   bool relocates = false;                    // what it writes is then erased in another disk: only the disk's quota grows
+  bool is_counted = false;                   // what it writes takes the place of an upload's parts in this disk: no quota grows
   bool inspects = false;                     // for an operator, who sees the buckets of a suspended tenant too
   bool undoes = false;                       // its changes put a disk back to an earlier state
   mutable KnownBucket bucket;                // set by Buckets::open(); its owner is charged, and its limits and access log apply

@@ -48,6 +48,7 @@ InnerCall::InnerCall(const Layer& layer, const Call& outer, Step step)
   version_ids = outer.version_ids;
   lock_tokens = outer.lock_tokens;
   relocates = outer.relocates;
+  is_counted = outer.is_counted;
   undoes = outer.undoes;
   visited_folder = outer.visited_folder;
   received = backend_.clock.now();

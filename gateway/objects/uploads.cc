@@ -191,6 +191,8 @@ Outcome<> check_part_checksum(const metadata::Upload& upload, metadata::Checksum
                              lower_name(expected), lower_name(algorithm)));
 }
 
+bool is_begun_by(const metadata::Upload& upload, const Call& call) { return upload.attributes().writer() == writer_of(call); }
+
 task<Outcome<BegunUpload>> Uploads::begin(const Call& call, const std::string& key, const WriteOptions& options,
                                           metadata::ChecksumAlgorithm checksum, bool composite,
                                           std::uint64_t expected_bytes) const {

@@ -54,6 +54,8 @@ struct CompleteOptions {
 metadata::ChecksumAlgorithm part_checksum(const metadata::Upload& upload);
 // InvalidRequest if the upload was created with another algorithm.
 Outcome<> check_part_checksum(const metadata::Upload& upload, metadata::ChecksumAlgorithm algorithm);
+// Whether the caller's user has created it.
+bool is_begun_by(const metadata::Upload& upload, const Call& call);
 
 class Uploads {
  public:

@@ -60,7 +60,7 @@ Outcome<> check_may_store(const Backend& backend, const Call& call, std::string_
 task<Outcome<>> make_room(const Backend& backend, const Call& call, std::string_view key, std::uint64_t bytes,
                           std::uint64_t objects, bool absorbs) {
   CO_CHECK(check_may_store(backend, call, call.bucket.record.owner()));
-  if (call.state.permit == nullptr || !call.state.permit->has_quota()) co_return Outcome<>();
+  if (call.is_counted || call.state.permit == nullptr || !call.state.permit->has_quota()) co_return Outcome<>();
   limits::Growth growth;
   growth.amount = {bytes, objects};
   const metadata::Bucket& bucket = call.bucket.record;
