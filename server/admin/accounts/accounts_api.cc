@@ -14,12 +14,12 @@
 #include "gateway/policy/policy.h"
 #include "gateway/objects/bucket_access.h"
 #include "server/admin/accounts/accounts_json.h"
+#include "server/admin/accounts/dangling_acl_entries.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/cluster/admin_json.h"
 #include "server/admin/json_texts.h"
 #include "server/admin/accounts/limits_json.h"
 #include "server/admin/accounts/named_user.h"
-#include "server/admin/accounts/waiting_grants.h"
 #include "server/admin/paths.h"
 
 namespace gabion::serve {
@@ -96,7 +96,7 @@ task<Result<doc::NewKey>> create_tenant(AccountsCall& call, doc::TenantRequest g
     co_return Error(Errc::denied, "only root can make a tenant share its bucket names for the first time");
   }
   if (call.sent.admin_key) {
-    CO_CHECK(co_await check_no_grant_waits(call.metadata, call.accounts, call.directory, call.ctx, given.name));
+    CO_CHECK(co_await check_no_acl_names_tenant(call.metadata, call.accounts, call.directory, call.ctx, given.name));
   }
   CO_TRY(const iam::NewKey key, co_await call.accounts.create_tenant(call.ctx, call.by(), given.name, more));
   co_return new_key_json(key, given.name);

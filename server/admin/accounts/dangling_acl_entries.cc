@@ -1,4 +1,4 @@
-#include "server/admin/accounts/waiting_grants.h"
+#include "server/admin/accounts/dangling_acl_entries.h"
 
 #include <fmt/format.h>
 
@@ -17,22 +17,22 @@ bool acl_names_tenant(const Elements& elements, const std::string& tenant) {
   });
 }
 
-Error grant_waits(const std::string& tenant) {
+Error dangling_entry_error(const std::string& tenant) {
   return {Errc::denied, fmt::format("a Swift ACL already grants access to the name '{}', so creating it needs root", tenant)};
 }
 
 }  // namespace
 
-task<Result<void>> check_no_grant_waits(metadata::Metadata& metadata, gateway::iam::Accounts& accounts,
-                                        const gateway::iam::Directory& directory, Context ctx, std::string tenant) {
+task<Result<void>> check_no_acl_names_tenant(metadata::Metadata& metadata, gateway::iam::Accounts& accounts,
+                                             const gateway::iam::Directory& directory, Context ctx, std::string tenant) {
   CO_TRY(const auto tenants, co_await accounts.tenants(ctx));
   if (directory.has_tenant(tenant)) co_return Result<void>();  // its creation fails anyway
   for (const gateway::iam::TenantPtr& each : tenants) {
     const auto stored = directory.swift_account(each->name());
     gateway::objects::Account account;
-    if (!stored || !account.ParseFromString(stored->content)) continue;  // then it grants nothing
+    if (!stored || !account.ParseFromString(stored->content)) continue;  // an unreadable ACL grants nothing
     for (const auto* elements : {&account.admins(), &account.writers(), &account.readers()}) {
-      if (acl_names_tenant(*elements, tenant)) co_return grant_waits(tenant);
+      if (acl_names_tenant(*elements, tenant)) co_return dangling_entry_error(tenant);
     }
   }
   CO_TRY(const auto buckets, co_await metadata.buckets(ctx));
@@ -43,7 +43,7 @@ task<Result<void>> check_no_grant_waits(metadata::Metadata& metadata, gateway::i
     gateway::objects::Container container;
     if (!document || !container.ParseFromString(document->content())) continue;
     const std::string both = container.read_acl() + "," + container.write_acl();
-    if (acl_names_tenant(split(both, ','), tenant)) co_return grant_waits(tenant);
+    if (acl_names_tenant(split(both, ','), tenant)) co_return dangling_entry_error(tenant);
   }
   co_return Result<void>();
 }
