@@ -215,6 +215,7 @@ json::object folder_json(const FolderSettings& folder, const Report& report, Sta
   out["url"] = folder.url();
   out["title"] = report.disk.title;
   out["owner"] = report.disk.owner;
+  out["home"] = report.disk.is_home;
   out["label"] = folder.subfolder.empty() ? report.disk.label() : join_path(report.disk.label(), folder.subfolder);
   out["direction"] = kFlowNames.at(static_cast<std::size_t>(folder.flow));
   out["state"] = name_of(state);

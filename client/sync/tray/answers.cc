@@ -5,6 +5,8 @@
 #include <boost/json/value.hpp>
 #include <span>
 
+#include "client/sync/tray/texts.h"
+
 namespace gabion::sync::tray {
 namespace {
 
@@ -55,11 +57,14 @@ Obstacle obstacle_in(const Json& folder) {
   return name == "certificate" ? Obstacle::certificate : Obstacle::none;
 }
 
+std::string home_label() { return tr("My files", "我的文件"); }
+
 FolderState folder_from(const Json& json) {
   FolderState folder;
   folder.path = text_in(json, "path");
   folder.url = text_in(json, "url");
   folder.label = text_in(json, "label");
+  if (field(json, "home") == Json(true)) folder.label.replace(0, text_in(json, "title").size(), home_label());
   if (folder.label.empty()) folder.label = folder.url;
   folder.user = text_in(json, "user");
   folder.obstacle = obstacle_in(json);
@@ -117,8 +122,9 @@ std::vector<DiskChoice> parse_disks(std::string_view json) {
   std::vector<DiskChoice> disks;
   for (const Json& disk : list_in(answer, "disks")) {
     if (text_in(disk, "kind") == "file") continue;
+    const bool is_home = field(disk, "home") == Json(true);
     disks.push_back(
-        {text_in(disk, "label"), text_in(disk, "url"), field(disk, "home") == Json(true), text_in(disk, "role") == "reader"});
+        {is_home ? home_label() : text_in(disk, "label"), text_in(disk, "url"), is_home, text_in(disk, "role") == "reader"});
   }
   std::ranges::sort(disks, {}, [](const DiskChoice& disk) { return std::pair(!disk.is_home, disk.label); });
   return disks;

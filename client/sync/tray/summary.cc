@@ -360,14 +360,13 @@ TabContents contents_of(const SyncState& state, Tab tab) {
 
 std::string label_of(const DiskChoice& disk) {
   std::string label = one_line(disk.label);
-  if (disk.is_home) label += tr(" (your files)", "（我的文件）");
   if (disk.is_read_only) label += tr(" (read-only)", "（只读）");
   return label;
 }
 
 // Never the title alone, which could be the name of a folder that the user does not mean to upload.
 std::string folder_name_for(const DiskChoice& disk, const std::function<bool(const std::string&)>& exists) {
-  std::string base = "Gabion-" + one_line(disk.label);
+  std::string base = "Gabion-" + one_line(disk.is_home ? disk.url.substr(disk.url.rfind('/') + 1) : disk.label);
   std::ranges::replace(base, '/', '-');
   std::string name = path_on_drive(base);
   for (int number = 2; exists(name); ++number) name = path_on_drive(fmt::format("{} {}", base, number));

@@ -141,6 +141,7 @@ def pause_one_folder(laptop, home):
     # The new folder rebuilds the submenu, and a click on an item of the old one is lost.
     submenu = t("Manage folder", "管理文件夹") + " > "
     wait_until(lambda: sum(text.startswith(submenu) for text in desktop.menu()) == 2, SECONDS, "the menu has both folders", 0.1)
+    desktop.wait_item(submenu + t("My files", "我的文件"))
     laptop.manage("p")
     for text in (t("1 of 2 folders paused", "2 个文件夹中有 1 个已暂停"), t("Other folders: ", "其他文件夹：") + UP_TO_DATE):
         desktop.wait_item(text)

@@ -78,7 +78,7 @@ def first_run(session, address, fingerprint):
     session.wait_text(SETUP, "Sign-in failed", "sign-in")
     desktop.fill("p", PASSWORD)
     desktop.press("Return")
-    session.wait_text(SETUP, "home-alice (your files)", "folder")
+    session.wait_text(SETUP, "My files", "folder")
     desktop.fill("f", '"My files\\"')
     desktop.press("Return")
     session.wait_text(STATUS, "Up to date")
@@ -129,7 +129,7 @@ def small_drive(session, disk, drive):
     folder.parent.mkdir()
     disk.fill({"Contracts/lease.txt": b"lease"} | {f"Photos/{number}.jpg": bytes(1 << 20) for number in range(5)})
     session.click(STATUS, "&Add a folder…")
-    session.wait_text(SETUP, "home-alice (your files)")
+    session.wait_text(SETUP, "My files")
     desktop.press("shift+Tab", "End")
     session.wait_text(SETUP, "Gabion-财务")
     desktop.fill("f", windows_path(folder))
@@ -145,11 +145,11 @@ def small_drive(session, disk, drive):
     check_equal(session.status()["folders"][1]["excluded"], ["Photos"], "the exclusions")
 
     session.click(STATUS, "&Manage…")
-    session.wait_text("home-alice", "Remove this folder…", "manage")
-    session.click("home-alice", "Pause this folder")
+    session.wait_text("My files", "Remove this folder…", "manage")
+    session.click("My files", "Pause this folder")
     session.wait_text(STATUS, "1 of 2 folders paused", "one-paused")
     session.click(STATUS, "&Manage…")
-    session.click("home-alice", "Resume this folder")
+    session.click("My files", "Resume this folder")
     session.wait_state("idle")
 
 
@@ -179,8 +179,8 @@ def restart_in_chinese(session):
     session.click("Gabion 同步", "添加文件夹(&A)…")
     session.wait_text("设置 Gabion 同步（预览版）", "Gabion-home-alice", "folder-zh")
     session.click("Gabion 同步", "管理(&M)…")
-    session.wait_text("home-alice", "暂停此文件夹", "manage-zh")
-    session.click("home-alice", "选择子文件夹…")
+    session.wait_text("我的文件", "暂停此文件夹", "manage-zh")
+    session.click("我的文件", "选择子文件夹…")
     session.wait_text("选择子文件夹", "已选择", "subfolders-zh")
     return tray
 
