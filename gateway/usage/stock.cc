@@ -66,7 +66,7 @@ StockPage page_of(const Buckets& buckets, const std::map<metadata::BucketId, met
   for (const auto& [id, bucket] : buckets) {
     const auto record = records.find(id);
     const std::string& tenant = record == records.end() ? bucket.tenant : record->second.owner();
-    if (tenant.empty()) continue;  // the cluster's own
+    if (tenant.empty() || tenant.starts_with('$')) continue;  // the cluster's own, such as that of a backup drill
     StoredBucket& stored = *page.add_buckets();
     stored.set_bucket(id);
     stored.set_tenant(tenant);

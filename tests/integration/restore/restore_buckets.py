@@ -145,6 +145,8 @@ def drills(w):
     check(job["versions"] > 10 and job["bytes"] > 400_000, f"the drill's sample: {job}")
     first = drill_status()["lastGood"]
     check_equal(w.s3.request("GET", "/").body, buckets, "the buckets after a drill")
+    tenants = {use["tenant"] for use in admin_json(w.server, "usage")["items"]}
+    check(tenants and "$drill" not in tenants, f"the tenants with usage after a drill: {tenants}")
     w.server.arguments += ["--lifecycle-day", "1"]
     w.server.restart()
     wait_until(lambda: drill_status()["lastGood"] > first, 120, "the weekly drill has run", step=0.5)
