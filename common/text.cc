@@ -139,7 +139,7 @@ Result<std::vector<std::string>> expand_braces(std::string_view pattern) {
   if (open == std::string_view::npos) return std::vector<std::string>{std::string(pattern)};
   const auto close = pattern.find('}', open);
   const auto malformed = [&] {
-    return Error(Errc::invalid, fmt::format("'{}' is not a pattern like /disk{{1...4}}", pattern));
+    return Error(Errc::invalid, fmt::format("'{}' is not a pattern like /mnt/drive{{1...4}}", pattern));
   };
   if (close == std::string_view::npos) return malformed();
   const std::string_view range = pattern.substr(open + 1, close - open - 1);

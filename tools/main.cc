@@ -224,9 +224,9 @@ int main(int argc, char** argv) {
   std::vector<std::string> lost;
   bool confirmed = false;
   CLI::App* recover_command =
-      app.add_subcommand("recover-metadata", "Continue from this stopped node when the other metadata members are lost for good");
+      app.add_subcommand("recover-metadata", "Continue from this stopped node when the other metadata nodes are lost for good");
   recover_command->add_option("--config", recover_flags.file, "the node's TOML file")->envname("GABION_CONFIG");
-  recover_command->add_option("--lost", lost, "the other voting members, as in n2,n3")->delimiter(',')->allow_extra_args(false);
+  recover_command->add_option("--lost", lost, "the other voters, as in n2,n3")->delimiter(',')->allow_extra_args(false);
   recover_command->add_flag("--yes", confirmed, "accept the losses; without it the command only reports them");
   recover_command->add_option("DRIVE", recover_flags.drives, "the node's data directories");
   recover_command->callback([&] { run = [&] { return recover(recover_flags, lost, confirmed); }; });

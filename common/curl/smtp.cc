@@ -79,7 +79,7 @@ Error mail_failure(CURLcode code, const std::string& url, const Envelope& envelo
       return {Errc::unavailable, fmt::format("TLS with {} failed; a port with STARTTLS needs smtp:// ({})", url, detail)};
     case CURLE_OPERATION_TIMEDOUT:
       return {Errc::unavailable, url + " does not answer; if the port has implicit TLS, as 465 does, it needs smtps://"};
-    default: return {Errc::unavailable, fmt::format("cannot send mail through {}: {}", url, cause)};
+    default: return {Errc::unavailable, fmt::format("cannot send email through {}: {}", url, cause)};
   }
 }
 

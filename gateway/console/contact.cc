@@ -84,7 +84,7 @@ task<Result<json::object>> confirm_contact(const OwnCall& call, const iam::User&
 }
 
 Result<void> ask_for_reset(const iam::api::Backend& backend, const http::RequestHead& head, const json::object& body) {
-  if (!backend.sends_notices()) return Error(Errc::conflict, "This server sends no mail. Ask your administrator for a link.");
+  if (!backend.sends_notices()) return Error(Errc::conflict, "This server sends no email. Ask your administrator for a link.");
   if (!backend.notices->is_within_rate(head.peer)) return too_many_mails();
   iam::api::SignInForm form;
   form.tenant = text_in(body, "tenant");

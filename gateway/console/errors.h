@@ -11,7 +11,7 @@ using Outcome = s3::S3Result<T>;
 
 inline constexpr s3::ErrorCode kNotSignedIn{"NotSignedIn", 401, "The session has ended. Please sign in."};
 inline constexpr s3::ErrorCode kSignInFailed{"SignInFailed", 403, "Sign-in failed."};
-inline constexpr s3::ErrorCode kCodeNeeded{"CodeNeeded", 403, "Enter the code of your second factor."};
+inline constexpr s3::ErrorCode kCodeNeeded{"CodeNeeded", 403, "Enter your two-factor authentication code."};
 inline constexpr s3::ErrorCode kCrossSiteRequest{"CrossSiteRequest", 403, "The request did not come from the console."};
 inline constexpr s3::ErrorCode kTlsRequired{"TlsRequired", 403,
                                             "The console needs HTTPS, or a browser on the server itself. See web.plain_http."};

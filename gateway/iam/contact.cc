@@ -31,7 +31,7 @@ Result<std::string> parse_mail_address(std::string_view text) {
   const std::size_t at = text.find('@');
   if (at == text.npos || text.size() > kMailAddressMax || !is_dotted_name(text.substr(0, at), "#$&'*+-/=?^_`{}~") ||
       !is_dotted_name(text.substr(at + 1), "-")) {
-    return Error(Errc::invalid, "give one mail address such as ann@example.com, in at most 254 ASCII characters");
+    return Error(Errc::invalid, "give one email address such as ann@example.com, in at most 254 ASCII characters");
   }
   return std::string(text.substr(0, at)) + to_lower(text.substr(at));
 }

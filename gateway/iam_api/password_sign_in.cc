@@ -73,7 +73,7 @@ bool SignInAttempt::is_over_limit() const { return share_.held() > kSignInsMax; 
 
 Error sign_in_failed() { return {Errc::denied, "Sign-in failed. Please check what you have entered.", {.reason = kWrongSignIn}}; }
 
-Error code_needed() { return {Errc::denied, "Enter the code of your second factor.", {.reason = kLacksCode}}; }
+Error code_needed() { return {Errc::denied, "Enter your two-factor authentication code.", {.reason = kLacksCode}}; }
 
 task<Result<SignedInUser>> check_sign_in(const Backend& backend, Context ctx, SignInForm form) {
   CO_CHECK(co_await backend.directory.catch_up(ctx));

@@ -25,7 +25,7 @@ task<Result<std::vector<std::string>>> renew_recovery_codes(const Backend& backe
     code = format_code(code);
   }
   const OwnEdit edit = [&codes](const TenantData& data, User& user) -> Result<void> {
-    if (!has_second_factor(data, user.id())) return Error(Errc::invalid, "Add a second factor first.");
+    if (!has_second_factor(data, user.id())) return Error(Errc::invalid, "Turn on two-factor authentication first.");
     user.clear_recovery_codes();
     for (const std::string& code : codes) user.add_recovery_codes(recovery_digest(user, code));
     return {};

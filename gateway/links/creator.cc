@@ -143,7 +143,7 @@ task<Outcome<>> set_creator(const Service& service, const objects::Call& call, R
   if (!service.settings.rights_level_reached()) {
     if (!who.issued_us || !has_session_conditions(call)) co_return Outcome<>();
     co_return Failure(kUpgradeNeeded,
-                      "Under a policy about second factors or sessions, a link from a session needs a finished "
+                      "Under a policy about two-factor codes or sessions, a link from a session needs a finished "
                       "upgrade: run \"gabion admin upgrade finish\".");
   }
   if (who.issued_us) {

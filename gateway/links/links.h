@@ -32,7 +32,7 @@ inline constexpr s3::ErrorCode kLinksDisabled{"LinksDisabled", 403, "Share links
 inline constexpr s3::ErrorCode kTooManyLinks{"TooManyLinks", 409, "A user can have at most 1000 links on a disk. Revoke some."};
 inline constexpr s3::ErrorCode kLinkWouldNotWork{
     "LinkWouldNotWork", 403,
-    "A policy allows this to the caller, but not to the visitors of a link. They show no second factor and no signature "
+    "A policy allows this to the caller, but not to the visitors of a link. They give no two-factor code and no signature "
     "(aws:MultiFactorAuthPresent, s3:authType, s3:signatureversion), and come by the link's URL (aws:SecureTransport)."};
 inline constexpr s3::ErrorCode kUpgradeNeeded{"UpgradeNeeded", 409,
                                               "Link rules need a finished upgrade: run \"gabion admin upgrade finish\"."};

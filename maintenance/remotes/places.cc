@@ -241,7 +241,7 @@ task<Result<void>> Places::probe_due() {
       entry->second = last->second;
     } else if (const auto done = co_await probe(place); !done) {
       // The place's own service reports that it does not answer.
-      LOG(debug, "places", "cannot probe a place", field("place", place.name), field("error", done.error().message));
+      LOG(debug, "places", "cannot probe an external target", field("place", place.name), field("error", done.error().message));
     }
     co_return Result<void>();
   };
@@ -297,7 +297,7 @@ task<Result<Places::Notes>> Places::take_over(Context ctx, std::vector<Place> pl
   Notes notes;
   const auto announce = [&](std::size_t i) -> task<Result<void>> {
     const Place& place = places[i];
-    LOG(info, "places", "this cluster takes a place over", field("place", place.name), field("location", place.location()));
+    LOG(info, "places", "this cluster takes over a target", field("place", place.name), field("location", place.location()));
     Result<void> done;
     if (place.on_handover) done = co_await place.on_handover(ctx);
     if (place.purpose == Purpose::replica && place.is_active) {

@@ -173,7 +173,7 @@ Result<void> set_tier(ClusterState& state, Tier tier) {
   for (Tier& known : *state.mutable_tiers()) {
     if (known.removed() || known.storage_class() != name) continue;
     if (location_of(known) != location_of(tier)) {
-      return Error(Errc::denied, fmt::format("{0} is at {1}; to use another place, first run `gabion admin class recall {0}` and "
+      return Error(Errc::denied, fmt::format("{0} is at {1}; for another target, first run `gabion admin class recall {0}` and "
                                              "`gabion admin class rm {0}`", name, location_of(known)));
     }
     tier.set_id(known.id());

@@ -84,7 +84,7 @@ Result<void> keep_a_metadata_member(const ClusterState& state, const NodeInfo& l
     return node.id() != leaving.id() && node.metadata() && !node.draining() && !node.out();
   });
   if (other) return {};
-  return Error(Errc::denied, fmt::format("{} is the last node that holds the metadata: make another one a member first",
+  return Error(Errc::denied, fmt::format("{} is the last node that holds the metadata: add another metadata node first",
                                          to_string(id_of(leaving))));
 }
 
@@ -150,7 +150,7 @@ Result<void> erase_node(ClusterState& state, NodeId id) {
                                            drive_name(drive)));
   }
   if (node->metadata()) {
-    return Error(Errc::denied, fmt::format("node {} is still a member of the metadata", to_string(id)));
+    return Error(Errc::denied, fmt::format("node {} still holds a copy of the metadata", to_string(id)));
   }
   erase_if(*state.mutable_drives(), [&](const DriveInfo& drive) { return NodeId{drive.node()} == id; });
   erase_if(*state.mutable_nodes(), [&](const NodeInfo& info) { return id_of(info) == id; });

@@ -163,7 +163,7 @@ class RangePlanner {
       members.push_back(*added);
     }
     if (members.size() == kVotersWanted) {
-      assign(range, members, wanted.empty() ? "there are more than three metadata nodes" : "a member is leaving or down");
+      assign(range, members, wanted.empty() ? "there are more than three metadata nodes" : "a node is leaving or down");
     } else if (!wanted.empty()) {
       assign(range, {}, "too few metadata nodes are up");
     }

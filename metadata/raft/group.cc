@@ -120,7 +120,7 @@ void NodeGroup::receive(NodeId from, const std::string& bytes) {
 
 void NodeGroup::diverged(NodeId leader, std::uint64_t index) {
   fail(Error(Errc::unavailable, fmt::format("the histories differ: the leader {} lacks the acknowledged entry {}, so most "
-                                            "members were put back to earlier copies; see docs/operate/snapshots.md",
+                                            "nodes were put back to earlier copies; see docs/operate/snapshots.md",
                                             to_string(leader), index)));
 }
 

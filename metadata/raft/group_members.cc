@@ -118,7 +118,7 @@ task<Result<void>> NodeGroup::remove_now(Context ctx, NodeId node) {
   const auto votes = std::count_if(members_.begin(), members_.end(),
                                    [](const Member& member) { return member.role == MemberRole::voter; });
   if (role_of(node) == MemberRole::voter && votes == 1) {
-    co_return Error(Errc::invalid, to_string(node) + " is the only voting member");
+    co_return Error(Errc::invalid, to_string(node) + " is the only voter");
   }
   co_return co_await await_library(ctx, [this, node](Library::Done done) { return library_.remove(node, std::move(done)); });
 }

@@ -165,7 +165,7 @@ task<Result<Value>> ClusterMetadata::persist(Context ctx, Kind kind, Ask ask) {
     if (now + pause >= give_up || (now - began >= kStoppingPatience && options_.stopping && options_.stopping())) break;
     co_await options_.clock->sleep(pause);
   }
-  Error last = failed.value_or(Error(Errc::unavailable, "no metadata member is known"));
+  Error last = failed.value_or(Error(Errc::unavailable, "no metadata node is known"));
   if (sent) co_return last.within("the metadata did not confirm a change").as(Errc::unknown_outcome);
   if (last.code == Errc::exhausted) co_return last;
   co_return last.within("the metadata has no reachable leader").as(Errc::unavailable);

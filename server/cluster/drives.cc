@@ -310,8 +310,8 @@ Result<DriveSet> open_drives(const Config& config, erasure::Profile profile, con
         continue;
       }
       LOG(error, "serve",
-          "directory is empty: is its disk mounted? To replace a lost disk with a new one, pass it with --replace. "
-          "To add a disk, run gabion admin drive add",
+          "directory is empty: is its drive mounted? To replace a lost drive with a new one, pass it with --replace. "
+          "To add a drive, run gabion admin drive add",
           field("drive", drive.path));
       continue;
     }

@@ -23,7 +23,7 @@ namespace gabion::serve {
 
 inline constexpr const char* kLockFile = "lock";
 inline constexpr const char* kCompleteFile = "complete";
-inline constexpr const char* kTooFewMetadataDrives = "metadata.drives needs at least two empty directories, on different disks";
+inline constexpr const char* kTooFewMetadataDrives = "metadata.drives needs at least two empty directories, on different devices";
 
 struct OpenDrive {
   std::string path;

@@ -69,7 +69,7 @@ Result<void> check_drives(erasure::Profile profile, const Config& config) {
 // It has the first copy of everything.
 Result<void> check_founder(const Config& config) {
   if (config.cluster_create == "no") {
-    return Error(Errc::invalid, "all drives are empty and cluster.create is no: check that the disks are mounted. To create a "
+    return Error(Errc::invalid, "all drives are empty and cluster.create is no: check that the drives are mounted. To create a "
                                 "new cluster on them, start once with --cluster-create yes");
   }
   const metadata::NodeInfo node = describe_node(config);
@@ -137,7 +137,7 @@ std::vector<Disk*> metadata_disks_of(const std::vector<OpenDrive>& drives) {
 
 Result<DriveSet> reopen_drives(const Config& config, Clock& clock, Rng& rng) {
   const ClusterOfNew refuse = [](std::optional<ClusterId>, const std::vector<Disk*>&) -> Result<ClusterId> {
-    return Error(Errc::invalid, "the drives are empty: check that the disks are mounted");
+    return Error(Errc::invalid, "the drives are empty: check that the drives are mounted");
   };
   const erasure::Profile profile = erasure::default_profile(config.data_drive_count());
   TRY(DriveSet set, open_drives(with_added_drives(config), profile, refuse, clock, rng));
@@ -208,7 +208,7 @@ Result<Enrolled> enrol(const Config& config, erasure::Profile profile, const std
   if (out.fresh) TRY_OK(write_membership(disks_of(out.drives), out.membership));
   if (joined) forget_join_key(disks_of(out.drives));
   if (out.membership.state().nodes_size() < 2 && metadata_disks_of(out.drives).empty()) {
-    return Error(Errc::invalid, "none of the metadata drives is present and writable: check that the disks are mounted, and "
+    return Error(Errc::invalid, "none of the metadata drives is present and writable: check that the drives are mounted, and "
                                 "that metadata.drives is set if the node had it");
   }
   if (joined) return out;

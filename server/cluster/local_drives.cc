@@ -83,12 +83,12 @@ Result<void> check_as_lasting(const std::string& path, const std::vector<std::st
   TRY_OK(check_outlasts_service(path));
   const std::string_view why = why_temporary(temporary_file_system(path));
   if (why.empty() || std::ranges::count(devices, why, why_temporary) != 0) return {};
-  return Error(Errc::invalid, fmt::format("{} is {}, unlike this node's drives. Mount a disk or named volume there", path, why));
+  return Error(Errc::invalid, fmt::format("{} is {}, unlike this node's drives. Mount a drive or named volume there", path, why));
 }
 
 LocalDrive& LocalDrives::adopt_one(OpenDrive open) {
   if (const std::string_view why = why_temporary(open.location.device); !why.empty()) {
-    LOG(warn, "serve", fmt::format("this drive is {}; use a disk or a named volume", why), field("drive", open.path));
+    LOG(warn, "serve", fmt::format("this drive is {}; use permanent storage or a named volume", why), field("drive", open.path));
   }
   const auto was_lost = [&](const auto& drive) { return drive->let_go && drive->id() == open.identity.drive; };
   const auto lost = std::ranges::find_if(drives_, was_lost);

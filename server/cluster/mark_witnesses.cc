@@ -48,7 +48,7 @@ void MarkWitnesses::hear(NodeId node, std::uint64_t written) {
   code_ = code;
   advice_ = fmt::format(
       "{} has seen a later state of this node, so it was put back. Until it has caught up, it helps to elect "
-      "a leader only while all metadata members are up. If one is lost for good, read "
+      "a leader only while all metadata nodes are up. If one is lost for good, read "
       "docs/operate/snapshots.md and start this node with --accept-older-metadata {}",
       to_string(node), code);
   LOG(warn, "serve", advice_);
@@ -57,7 +57,7 @@ void MarkWitnesses::hear(NodeId node, std::uint64_t written) {
 void MarkWitnesses::doubt(const std::string& remedy) {
   const std::lock_guard lock(mutex_);
   doubt_ =
-      "This node lacks a copy of its metadata, so it helps to elect a leader only while all metadata members are up: " + remedy;
+      "This node lacks a copy of its metadata, so it helps to elect a leader only while all metadata nodes are up: " + remedy;
 }
 
 bool MarkWitnesses::is_confirmed_by(NodeId node) const {

@@ -96,9 +96,9 @@ Result<void> check_lost_voters(const Membership& membership, const std::vector<L
   // An interrupted recovery has changed the members of some groups already.
   if (membership.recovering() ? std::ranges::includes(lost, others) && !lost.empty() : others == lost && !lost.empty()) return {};
   if (others.empty() && !membership.recovering()) {
-    return Error(Errc::invalid, "this node is the only voting member of the metadata, so there is nothing to recover");
+    return Error(Errc::invalid, "this node is the only voter of the metadata, so there is nothing to recover");
   }
-  return Error(Errc::invalid, fmt::format("the other voting members are {0}. If they are all lost for good, give --lost {0}; "
+  return Error(Errc::invalid, fmt::format("the other voters are {0}. If they are all lost for good, give --lost {0}; "
                                           "otherwise start one of them, which restores the quorum without any loss",
                                           listed_nodes(others)));
 }
@@ -169,12 +169,12 @@ Result<void> check_has_range(const ClusterState& state, const metadata::LocalGro
   }
   if (!metadata::cluster::has_missed_merge(state, logged.group, end)) return {};
   return Error(Errc::invalid, fmt::format("this node's copy of metadata group {} lacks a range that was merged into it. If the "
-                                          "drives of another member are left, recover from those; otherwise restore a backup",
+                                          "drives of another metadata node are left, use those; otherwise restore a backup",
                                           logged.group));
 }
 
 std::string describe_losses(const Membership& membership, const std::vector<LoggedGroup>& groups, const std::set<NodeId>& lost) {
-  std::string text = fmt::format("Surviving member: {}. Lost members: {}.\n", to_string(node_of(membership)), listed_nodes(lost));
+  std::string text = fmt::format("Surviving node: {}. Lost nodes: {}.\n", to_string(node_of(membership)), listed_nodes(lost));
   for (const LoggedGroup& group : groups) {
     metadata::Command last;
     const bool is_dated = !group.commands.empty() && last.ParseFromString(group.commands.rbegin()->second) && last.time_us() != 0;
@@ -184,7 +184,7 @@ std::string describe_losses(const Membership& membership, const std::vector<Logg
   text +=
       "Objects, accounts and settings that were written later are gone, and those that were deleted later are listed again.\n"
       "Keep all remaining nodes running: only they can tell whether this node has missed a change of the layout.\n"
-      "The lost members can never rejoin, and the shards on their drives count as lost.\n";
+      "The lost nodes can never rejoin, and the shards on their drives count as lost.\n";
   if (membership.state().level() < metadata::kNewestLevel) {
     text += "Recovery also finishes the upgrade: every remaining node must run this version of Gabion.\n";
   }
@@ -255,7 +255,7 @@ class MetadataRecovery {
   Result<void> open() {
     TRY(DriveSet set, reopen_drives(config_, clock_, rng_));
     TRY(auto known, read_membership(disks_of(set.drives)));
-    if (!known || !known->metadata()) return Error(Errc::invalid, "these drives are not those of a metadata member");
+    if (!known || !known->metadata()) return Error(Errc::invalid, "these drives are not those of a metadata node");
     if (known->fenced()) return Error(Errc::denied, fmt::format("this node {}", kFencedSuffix));
     if (known->certificate().empty()) return Error(Errc::invalid, "this node is standalone, so there is nothing to recover");
     membership_ = *std::move(known);
@@ -299,7 +299,7 @@ class MetadataRecovery {
     if (!newer.empty()) {
       return Error(Errc::invalid, fmt::format("this node was down when {} joined, and does not know where the data went. Start "
                                               "all remaining nodes and try again. If that does not help, recover from the drives "
-                                              "of another member, or restore a backup",
+                                              "of another metadata node, or restore a backup",
                                               listed_nodes(newer)));
     }
     for (const metadata::NodeInfo& node : state.nodes()) {

@@ -75,7 +75,7 @@ Result<void> check_node_marker(const Config& config, const std::optional<Cluster
   }
   if (of_drives && *text == marker_text(*of_drives)) return {};
   return Error(Errc::invalid,
-               fmt::format("{}: check that the right disks are mounted and listed, also those of `drive add`. A second node on "
+               fmt::format("{}: check that the right drives are mounted and listed, also those of `drive add`. A second node on "
                            "this machine needs its own cluster.marker. To replace the node with these drives, delete {}",
                            of_drives ? "the drives belong to another cluster than this machine's node"
                                      : "all drives are empty, but this machine already has a node",

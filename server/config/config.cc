@@ -23,7 +23,7 @@ constexpr std::uint64_t kDay = 86400;
 constexpr std::size_t kConfigBytesMax = 1 << 20;
 
 const std::array kOptions = {
-    Option{"drives", "", "GABION_DRIVES", "data directories, one per drive; /disk{1...6} expands", &Config::drives},
+    Option{"drives", "", "GABION_DRIVES", "data directories, one per drive; /mnt/drive{1...6} expands", &Config::drives},
     Option{"replace", "--replace", "GABION_REPLACE", "empty directories, listed among the drives, that replace lost drives",
            &Config::replace},
     Option{"accept_older_metadata", "--accept-older-metadata", "GABION_ACCEPT_OLDER_METADATA",
@@ -281,7 +281,7 @@ const std::array kOptions = {
            "one-time join token from `gabion admin cluster token`; needed only for the first start",
            &Config::cluster_token},
     Option{"cluster.create", "--cluster-create", "GABION_CLUSTER_CREATE",
-           "create a new cluster when all drives are empty: yes or no; no protects against disks that are not mounted",
+           "create a new cluster when all drives are empty: yes or no; no protects against drives that are not mounted",
            &Config::cluster_create},
     Option{"cluster.marker", "--cluster-marker", "GABION_CLUSTER_MARKER",
            "file outside the drives that remembers the node; while it exists, the node does not start with empty drives",
@@ -344,7 +344,7 @@ const std::array kOptions = {
            "PEM file of CA certificates to trust for the webhook and syslog, in addition to the system's",
            &Config::audit_ca_file},
     Option{"usage.durable", "--usage-durable", "GABION_USAGE_DURABLE",
-           "yes: write usage to disk before each response; no: a power cut loses up to five seconds of usage",
+           "yes: make usage durable before each response; no: a power cut loses up to five seconds of usage",
            &Config::usage_durable},
     Option{"usage.prices", "--usage-prices", "GABION_USAGE_PRICES",
            "price list file for the bills that tenants see; must be the same on all nodes", &Config::usage_prices},

@@ -42,12 +42,12 @@ Result<void> format_dedicated_drives(NodeBase& node, std::vector<OpenDrive> empt
     const LocalDrive* const drive = node.drives.find(DriveId::from_raw(info.id()).value_or(DriveId{}));
     if (drive != nullptr && drive->open.metadata_only && !info.metadata_only()) {
       return Error(Errc::invalid, drive->open.path +
-                                      " is a data drive, but is listed in metadata.drives: is the right disk mounted there? "
+                                      " is a data drive, but is listed in metadata.drives: is the right drive mounted there? "
                                       "To reuse a data drive, start without listing it, then drain and remove it");
     }
     if (drive != nullptr || empty.empty()) continue;
     if (!info.metadata_only() && std::ranges::count(empty, info.path(), &OpenDrive::path) == 0) continue;
-    LOG(error, "serve", "directory is empty: is its disk mounted? To replace a lost disk with a new one, pass it with --replace",
+    LOG(error, "serve", "directory is empty: is its drive mounted? To replace a lost drive with it, pass it with --replace",
         field("drive", empty.front().path), field("absent", metadata::cluster::drive_name(info)));
     empty.clear();
   }

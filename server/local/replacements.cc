@@ -35,7 +35,7 @@ Result<metadata::DriveInfo> choose_lost(NodeBase& node, const metadata::ClusterS
   if (lost.empty()) lost = std::move(given_up);
   if (lost.empty()) return Error(Errc::invalid, path + ": there is no lost drive to replace");
   if (lost.size() == 1) return lost.front();
-  return Error(Errc::invalid, fmt::format("{}: {} drives are missing, among them {}; mount the new disk where the lost one was",
+  return Error(Errc::invalid, fmt::format("{}: {} drives are missing, among them {}; mount the new drive where the lost one was",
                                           path, lost.size(), lost.front().path()));
 }
 

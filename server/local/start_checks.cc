@@ -114,7 +114,7 @@ std::string why_no_quorum(NodeBase& node) {
   }
   const std::string put_back = node.witnesses->advice();
   return fmt::format("{}: {}. {}", why, fmt::join(members, ", "),
-                     put_back.empty() ? "Start the members that are down. If their addresses have changed, restart the nodes "
+                     put_back.empty() ? "Start the nodes that are down. If their addresses have changed, restart the nodes "
                                         "with --join and the new addresses"
                                       : put_back);
 }

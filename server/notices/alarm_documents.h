@@ -61,6 +61,6 @@ inline constexpr Operation<AlarmChannels, AlarmDelay> kSetAlarmDelay{"POST", "al
                                                                      "Set how long a problem must last."};
 inline constexpr Operation<AlarmChannels> kTestAlarms{"POST", "alarms/test", "TestAlarms", "Send a test to every destination."};
 inline constexpr Operation<AlarmChannels> kRemoveAlarmChannel{"POST", "alarms/{channel}/remove", "RemoveAlarmChannel",
-                                                              "Stop using mail, the webhook or the heartbeat."};
+                                                              "Stop using email, the webhook or the heartbeat."};
 
 }  // namespace gabion::serve::doc

@@ -65,7 +65,7 @@ task<Result<doc::AlarmChannels>> show_alarms(AlarmCall& call) {
     out.mail =
         doc::AlarmMail{mail.url(),    mail.from(),       {mail.to().begin(), mail.to().end()}, doc::text_if_set(mail.user()),
                        mail.no_tls(), !mail.ca().empty()};
-    if (!call.has_web_url) out.notes.emplace_back("users get no mail until web.url is set, because links are made from it");
+    if (!call.has_web_url) out.notes.emplace_back("users get no email until web.url is set, because links are made from it");
   }
   out.webhook = doc::text_if_set(server_of_url(settings.webhook().url()));
   out.webhook_format = doc::text_if_set(settings.webhook().format());

@@ -99,8 +99,8 @@ Mail LetterWriter::change() const {
             say("The password of the account {} was changed or removed at {}.\n{}", "账户 {} 的密码已于 {} 被更改或删除。\n{}",
                 user_.name(), when, advice)};
   }
-  return {say("Your mail address at {} was changed", "你在 {} 的邮箱地址已更改", organization()),
-          say("The mail address of the account {} was changed at {}. Notices and reset links no longer come here.\n{}",
+  return {say("Your email address at {} was changed", "你在 {} 的邮箱地址已更改", organization()),
+          say("The email address of the account {} was changed at {}. Notices and reset links no longer come here.\n{}",
               "账户 {} 的邮箱地址已于 {} 更改，通知和密码重置链接不再发送到此地址。\n{}", user_.name(), when, advice)};
 }
 

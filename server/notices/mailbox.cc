@@ -140,7 +140,7 @@ Result<void> Mailbox::admit_invitation(const std::string& tenant) {
   std::erase_if(invited_until_, [now](const auto& each) { return each.second <= now; });
   TimePoint& until = invited_until_.try_emplace(tenant, now).first->second;
   if (until - now > (kAdmittedInvitationsMax - 1) * kInvitationInterval) {
-    return Error(Errc::too_large, fmt::format("a tenant can mail {} invitations at a time, and then {} an hour; try again later",
+    return Error(Errc::too_large, fmt::format("a tenant can send {} invitations at a time, and then {} an hour; try again later",
                                               kAdmittedInvitationsMax, std::chrono::hours(1) / kInvitationInterval));
   }
   until += kInvitationInterval;

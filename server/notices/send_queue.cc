@@ -36,7 +36,7 @@ Problem alarm_failure(const std::string& to, const std::string& error) {
 
 Problem letter_failure(const QueuedMessage& letter, const std::string& error, bool is_refused, bool server_fails) {
   const std::string text =
-      fmt::format("mail to {} of the tenant {} {}: {}", letter.to, letter.tenant, is_refused ? "is not sent" : "waits", error);
+      fmt::format("email to {} of the tenant {} {}: {}", letter.to, letter.tenant, is_refused ? "is not sent" : "waits", error);
   if (!is_refused) {
     const Ends ends = server_fails ? Ends::by_action : Ends::by_itself;
     return {Health::warn, "MAIL_FAILING", text, "remove the cause, or correct the settings: gabion admin alarm mail", "", ends};

@@ -135,7 +135,7 @@ task<Result<void>> MasterKeyRotation::take(std::vector<SecretKey> keys, bool giv
   if (const Custody custody = options_.place->custody(fingerprint(keys.front())); custody.in_file && custody.by_hand && !given) {
     co_return Error(Errc::denied,
                     "GABION_MASTER_KEY_FILE names a temporary or read-only file, so a generated key would be lost. Supply the "
-                    "new key with --key-file, or move the file to a writable folder on a disk (systemd: ReadWritePaths=)");
+                    "new key with --key-file, or move the file to a permanent, writable folder (systemd: ReadWritePaths=)");
   }
   const auto kept = co_await options_.keep(keys);
   // Where operators give a node its key, they have to have this one.

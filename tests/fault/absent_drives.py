@@ -103,7 +103,7 @@ def body(directory):
         server.stop()
 
         with unmounted(drives[:3]):
-            refusal(server, "check that the disks are mounted")
+            refusal(server, "check that the drives are mounted")
 
         (drives[3] / "other").write_bytes(bytes(shutil.disk_usage(drives[3]).free - (20 << 20)))
         write_without(server, ledger, drives[:2], "beside-a-full-drive")

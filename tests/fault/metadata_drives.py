@@ -99,7 +99,7 @@ def existing_node(directory):
     admin(server, "range", "split", "--bucket", BUCKET, "--key", "k", "--yes", "--wait")
     server.stop()
     server.arguments = flag(server.drives[-2:])
-    check_refused(server, "is the right disk mounted")
+    check_refused(server, "is the right drive mounted")
     server.arguments = flag(ssds)
     for ssd in ssds:
         (ssd / "notes.txt").touch()

@@ -93,7 +93,7 @@ async function selfService() {
   await page.getByText("These codes are not right").waitFor();
   const step = currentStep();
   await enter(oneTimeCode(seed, step - 1).replace(/.../, "$& "), oneTimeCode(seed, step));
-  await page.getByText("The second factor is on").waitFor();
+  await page.getByText("Two-factor authentication is on").waitFor();
   await button(page, "Done").click(); // the recovery codes
 
   await button(page, "Change password").click();

@@ -50,10 +50,10 @@ async function firstSteps() {
   await page.keyboard.press("Escape");
 
   await button(page, "Create my account").click();
-  await fill(page, { Name: "ann", "Mail address (optional)": "ann@firm.test" });
+  await fill(page, { Name: "ann", "Email address (optional)": "ann@firm.test" });
   await inspect(page, "setup-account");
   await button(page, "Create").click();
-  await see(page, "It is being mailed to ann@firm.test");
+  await see(page, "It is being emailed to ann@firm.test");
   await submit(page, "Done");
   await go(page, "/tenant/users/ann");
   await eventually(() => page.getByLabel("Operator of the cluster").isChecked());
@@ -80,10 +80,10 @@ async function operatorPages() {
 async function ownAddress() {
   const page = await open(ann, "/account", { base: given.s3 });
   await button(page, "Change address").click();
-  await fill(page, { "Mail address": "anna@firm.test", "Your password": PASSWORD });
+  await fill(page, { "Email address": "anna@firm.test", "Your password": PASSWORD });
   await submit(page, "Save");
-  await see(page, "Open the link in the mail");
-  await nextMail("to ann@firm.test: Your mail address");
+  await see(page, "Open the link in the email");
+  await nextMail("to ann@firm.test: Your email address");
   await page.goto(await nextMail("anna@firm.test"));
   await see(page, "Your address is confirmed");
   await page.getByLabel("When storage is nearly full").click();
@@ -97,10 +97,10 @@ async function ownAddress() {
 async function forgottenPassword() {
   const page = await open(null, given.s3);
   await inspect(page, "sign-in-forgot");
-  await fill(page, { "User name or mail address": "ann" });
+  await fill(page, { "User name or email address": "ann" });
   await button(page, "Forgot your password?").click();
   await inspect(page, "forgot");
-  await button(page, "Mail me a link").click();
+  await button(page, "Email me a link").click();
   await see(page, "a link is on its way");
   await choosePassword(await nextMail("重置"));
 }

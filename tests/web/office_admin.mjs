@@ -14,7 +14,7 @@ async function mistypedAddress() {
   await see(page, "dora@frim.test");
   await inspect(page, "user-address");
   await button(page, "Invitation link").click();
-  const field = dialog(page).getByLabel("Mail address");
+  const field = dialog(page).getByLabel("Email address");
   assert.equal(await field.inputValue(), "dora@frim.test");
   await inspect(page, "user-invitation");
   await field.fill("");
@@ -29,7 +29,7 @@ async function mistypedAddress() {
   await see(page, "dora@firm.test");
   await button(page, "Invitation link").click();
   await button(page, "Send invitation").click();
-  await see(page, "It is being mailed to dora@firm.test");
+  await see(page, "It is being emailed to dora@firm.test");
   const phone = await open(given.root, "/tenant/users/dora?tab=credentials", CHINESE_PHONE);
   await button(phone, "邀请链接").click();
   await see(phone, "发送邀请");
@@ -93,7 +93,7 @@ async function backupWhileChoosing() {
 
 async function installer() {
   const page = await open(null, given.s3);
-  await page.getByLabel("User name or mail address").fill("ann@firm.test");
+  await page.getByLabel("User name or email address").fill("ann@firm.test");
   await page.getByLabel("Password").fill(given.password);
   await button(page, "Sign in").click();
   await button(page, "Upload").waitFor();

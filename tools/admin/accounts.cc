@@ -20,7 +20,7 @@ int show_password_link(Session& session, const Reply<doc::PasswordLink>& reply) 
   const doc::PasswordLink& link = reply.value;
   session.warn_of(link.notes);
   session.note(fmt::format("{} {}; it works once, until {}\n",
-                           link.mailed_to ? "this link is being mailed to" : "send this link to",
+                           link.mailed_to ? "this link is being emailed to" : "send this link to",
                            link.mailed_to.value_or(link.user), iso_date(link.expires.micros)));
   return session.show(reply, [&link](const boost::json::object&) { return link.url + "\n"; });
 }

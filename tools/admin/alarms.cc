@@ -56,7 +56,7 @@ int alarm_mail(Session& session, const AlarmWords& given) {
     if (!ca) return session.fail(Exit::usage, ca.error().message);
     mail.ca = *ca;
   }
-  const auto read = read_alarm_secret(session, given.user.empty() ? "" : given.password_file, "The mail password", mail.password);
+  const auto read = read_alarm_secret(session, given.user.empty() ? "" : given.password_file, "The SMTP password", mail.password);
   if (!read) return session.fail(Exit::usage, read.error().message);
   return show_channels(session, call(session, doc::kSetMail, {}, mail), kTestSent);
 }
@@ -84,7 +84,7 @@ int alarm_remove(Session& session, const AlarmWords& given) {
 
 void add_alarm_commands(CLI::App& app, const AddVerb& verb) {
   const auto given = std::make_shared<AlarmWords>();
-  CLI::App* const noun = app.add_subcommand("alarm", "Report problems by mail or webhook")->require_subcommand(1);
+  CLI::App* const noun = app.add_subcommand("alarm", "Report problems by email or webhook")->require_subcommand(1);
   const auto add = [&](const char* name, const char* help, int (*run)(Session&, const AlarmWords&)) {
     return verb(noun, name, help, [given, run](Session& session) { return run(session, *given); });
   };

@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t kOutputBytes = 64 * KiB;
 
 Table status_table(const Session& session, const doc::AuditLogList& list) {
-  Table table({"NODE", "STATE", "LAST RECORD", "LOST", "RECEIVERS"});
+  Table table({"NODE", "STATE", "LAST SEQ", "LOST", "RECEIVERS"});
   for (const doc::AuditLog& log : list.items) {
     std::string receivers;
     for (const doc::AuditReceiver& receiver : log.receivers.value_or(std::vector<doc::AuditReceiver>())) {

@@ -69,6 +69,18 @@ std::string verdict_text(const std::string& node, const Verdict& verdict) {
   return out;
 }
 
+std::string verdict_for_terminal(const std::string& node, const Verdict& verdict) {
+  const std::string signing = verdict.vouched == 0              ? "not covered by a checkpoint"
+                              : verdict.vouched >= verdict.last ? "all signed"
+                                                                : fmt::format("signed up to seq {}", verdict.vouched);
+  std::string out = fmt::format("{} is {}: {}, {}\n", node, verdict.intact() ? "intact" : "NOT INTACT",
+                                number_and_noun(verdict.records, "record"), signing);
+  for (const Finding& finding : verdict.findings) {
+    out += fmt::format("  {}: {}\n", finding.kind == Finding::Kind::problem ? "problem" : "note", finding.text);
+  }
+  return out;
+}
+
 using Verdicts = std::vector<std::pair<std::string, Verdict>>;
 
 int show(Session& session, const Verdicts& verdicts) {
@@ -81,7 +93,7 @@ int show(Session& session, const Verdicts& verdicts) {
   for (const auto& [node, verdict] : verdicts) {
     intact = intact && verdict.intact();
     items.push_back(verdict_json(node, verdict));
-    text += verdict_text(node, verdict);
+    text += session.terminal.out_is_terminal ? verdict_for_terminal(node, verdict) : verdict_text(node, verdict);
   }
   session.terminal.out(session.options.json ? boost::json::serialize(body) + "\n" : text);
   return static_cast<int>(intact ? Exit::ok : Exit::no_change);

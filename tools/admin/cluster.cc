@@ -48,10 +48,6 @@ std::string rule_line(const doc::Redundancy& redundancy) {
   return redundancy.rule ? fmt::format("rule      {}\n", redundancy.rule->summary) : "";
 }
 
-std::string number_and_noun(std::uint64_t count, std::string_view noun) {
-  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
-}
-
 std::string notice_line(const doc::Notice& notice) { return fmt::format("notice    {}  {}\n", notice.code, notice.message); }
 
 std::string upgrade_line(const doc::ClusterStatus& status) {
@@ -73,7 +69,7 @@ std::string status_text(const Session& session, const doc::ClusterStatus& status
                                 health_word(status.health), status.nodes_up, status.nodes, status.drives_up, status.drives,
                                 status.leader.empty() ? "no leader" : "leader " + status.leader);
   const std::string groups = status.groups < 2 ? "" : fmt::format("{}/{} groups led   ", status.groups_led, status.groups);
-  out += fmt::format("metadata  {}/{} members   {}{}   about {}\n", status.metadata_members_up, status.metadata_members, groups,
+  out += fmt::format("metadata  {}/{} nodes   {}{}   about {}\n", status.metadata_members_up, status.metadata_members, groups,
                      number_and_noun(status.buckets, "bucket"), number_and_noun(status.objects, "object"));
   out += fmt::format("data      {} used of {} raw ({})   {}   ring epoch {}\n", size_text(session, space.used_bytes),
                      size_text(session, space.raw_bytes), used_percent(space), status.storage_class, status.ring_epoch);

@@ -173,7 +173,7 @@ void Builder::cluster() {
                     [given = given_](Session& session) {
                       return cluster_move_master_key(session, given->path, given->target.config, given->finishes_move);
                     });
-  move->add_option("FILE", given_->path, "a new file on another disk; with --config, the node is set to use it")->required();
+  move->add_option("FILE", given_->path, "a new file on another device; with --config, the node is set to use it")->required();
   move->add_flag("--finish", given_->finishes_move, "after the node's restart: delete the key from its drives");
   auto* rotate = verb(parent, "rotate-master-key", "Rotate the master key, which wraps all other keys",
                       [given = given_](Session& session) {

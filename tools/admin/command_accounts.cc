@@ -92,8 +92,8 @@ CLI::App* AccountNouns::with_user_options(CLI::App* command) {
         name, [&into](const std::string& text) { into = text; }, help);
   };
   add("--display-name", given_->user_wish.display_name, "the name that colleagues see, in any script");
-  add("--email", given_->user_wish.email, "the user's mail address");
-  add("--language", given_->user_wish.language, "of mail, until the user signs in: en or zh-CN");
+  add("--email", given_->user_wish.email, "the user's email address");
+  add("--language", given_->user_wish.language, "of emails, until the user signs in: en or zh-CN");
   return command;
 }
 

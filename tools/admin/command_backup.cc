@@ -127,7 +127,7 @@ void BackupNoun::restores() {
           [&options = options_](const std::string& from) { options.aws_key_is_foreign = from.find("://") != std::string::npos; });
   restore->add_option("--passphrase-file", wish->passphrase_file, "file with the repository's passphrase")->needs(cluster);
   restore->add_option("--as-of", wish->as_of, kAsOfHelp)->needs(cluster);
-  restore->add_flag("--rehearsal", wish->rehearsal, "a test beside production: this cluster can never take its places over")
+  restore->add_flag("--rehearsal", wish->rehearsal, "a test beside production: this cluster can never take over its targets")
       ->needs(cluster);
   restore->add_flag("--undelete", wish->undelete, "also what was deleted or destroyed after --at; corrects the receipts");
   auto* dry_run = restore->add_flag("--dry-run", options_.dry_run, "only show what would be restored");

@@ -32,7 +32,9 @@ bool add_local_clock_finding(doc::Check& check, WallMicros cluster, WallMicros s
 
 // A check that has passed is shown as a finding without a code.
 std::string check_line(const Session& session, const std::string& name, const doc::CheckFinding& finding, bool is_ignored) {
-  const std::string state = is_ignored ? "ignored" : doc::word_of(finding.state);
+  // Scripts know only the states of the API.
+  const bool shows_error = session.terminal.out_is_terminal && finding.is_error.value_or(false);
+  const std::string state = is_ignored ? "ignored" : shows_error ? "error" : doc::word_of(finding.state);
   const std::string code = printable(finding.code), message = printable(finding.message), action = printable(finding.action);
   if (!session.terminal.out_is_terminal) {
     return fmt::format("{}\t{}\t{}\t{}\t{}\n", state, name, or_dash(code), message, or_dash(action));

@@ -10,14 +10,18 @@ std::string job_text(const Session& session, const doc::Job& job) {
   std::string out = job_line(session, job) + "\n";
   out += fmt::format("reason    {}\nstarted   {}\n", job.reason, ago(job.started, session.clock.wall()));
   if (job.finished) out += fmt::format("finished  {}\n", ago(job.finished, session.clock.wall()));
-  out += fmt::format("blocks    {} of {}, {} failed\n", job.blocks_done, job.blocks_total, job.failed_blocks);
+  // A scrub counts the damage that it has found, also if that is repaired.
+  const bool has_problems = job.type == serve::JobKind::scrub && session.terminal.out_is_terminal;
+  out += fmt::format("blocks    {} of {}, {}\n", job.blocks_done, job.blocks_total,
+                     has_problems ? number_and_noun(job.failed_blocks, "problem") + " found"
+                                  : fmt::format("{} failed", job.failed_blocks));
   std::vector<std::string> workers;
   for (const doc::Worker& worker : job.workers) workers.push_back(worker.node + (worker.finished ? " (finished)" : ""));
   return workers.empty() ? out : out + fmt::format("workers   {}\n", joined(workers, ", "));
 }
 
 Table job_table(const Session& session, const doc::JobList& list) {
-  Table table({"JOB", "TYPE", "STATE", "DONE", "FAILED", "STARTED", "REASON"});
+  Table table({"JOB", "TYPE", "STATE", "DONE", "PROBLEMS", "STARTED", "REASON"});
   const auto when = [&](doc::Time time) {
     return session.terminal.out_is_terminal ? ago(time, session.clock.wall()) : iso_date(time.micros);
   };

@@ -51,12 +51,13 @@ std::string state_of(const doc::Limits& item) {
 int show_limits(Session& session, const Reply<doc::LimitList>& reply, LimitNoun noun) {
   std::vector<std::string> columns{"OF", "NAME"};
   if (noun == LimitNoun::quota) {
-    columns.insert(columns.end(), {"STORED", "BYTES", "SOFT", "OBJECTS", "MOST", "SOFT", "BUCKETS", "MOST", "SOFT", "STATE"});
+    columns.insert(columns.end(), {"SIZE", "MAX SIZE", "SOFT SIZE", "OBJECTS", "MAX OBJECTS", "SOFT OBJECTS", "BUCKETS",
+                                   "MAX BUCKETS", "SOFT BUCKETS", "STATE"});
   } else {
     columns.insert(columns.end(), {"REQUESTS/S", "IN/S", "OUT/S"});
   }
   Table table(std::move(columns));
-  table.spare({"SOFT"});
+  table.spare({"SOFT BUCKETS", "SOFT OBJECTS", "SOFT SIZE"});
   const auto size = [&](std::optional<std::uint64_t> bytes) { return size_text(session, {bytes}); };
   for (const doc::Limits& item : reply.value.items) {
     if (!has_any(item, noun)) continue;

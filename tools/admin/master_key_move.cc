@@ -72,12 +72,12 @@ Result<void> check_place_of_key(const KeyMove& move) {
   const std::string path = std::filesystem::weakly_canonical(move.file, ignored).string();
   for (const std::string& drive : move.drives) {
     if (path.starts_with((std::filesystem::weakly_canonical(drive, ignored) / "").string())) {
-      return Error(Errc::invalid, fmt::format("{} is on the drive {}; choose a file on another disk", path, drive));
+      return Error(Errc::invalid, fmt::format("{} is on the drive {}; choose a file on another device", path, drive));
     }
   }
   const std::filesystem::path existing = std::filesystem::exists(folder, ignored) ? folder : folder.parent_path();
   if (!vanishes_before(existing.string(), {move.drives.begin(), move.drives.end()})) return {};
-  return Error(Errc::invalid, path + " is in a temporary place, where the key would be lost; choose a file on a disk");
+  return Error(Errc::invalid, path + " is on temporary storage, where the key would be lost; choose another file");
 }
 
 // Empty if the drive has no copy.

@@ -42,7 +42,8 @@ int wait_until_it_left(Session& session, const std::string& node, const NodeName
   constexpr Duration kPlanInterval = std::chrono::seconds(5);
   TimePoint planned = session.clock.now();
   const auto line = [&](const doc::RaftStatus& status) {
-    return fmt::format("{} is a member of {} metadata groups", node, groups_with(status, nodes));
+    const auto groups = static_cast<std::uint64_t>(groups_with(status, nodes));
+    return fmt::format("{} is a member of {}", node, number_and_noun(groups, "metadata group"));
   };
   const auto end = [&](const Reply<doc::RaftStatus>& status) -> std::optional<int> {
     if (groups_with(status.value, nodes) == 0) return static_cast<int>(Exit::ok);

@@ -6,6 +6,7 @@
 #include <memory>
 #include <set>
 
+#include "common/typed.h"
 #include "server/admin/backup/place_documents.h"
 #include "tools/admin/command_line.h"
 #include "tools/admin/typed_answer.h"
@@ -13,14 +14,18 @@
 namespace gabion::admin {
 namespace {
 
-Table place_table(const Session&, const doc::PlaceList& list) {
-  Table table({"NAME", "LOCATION", "STATE", "FINDINGS"});
+// At a terminal, the findings follow the table, which would shorten them.
+std::string place_list_text(const Session& session, const doc::PlaceList& list) {
+  Table piped({"NAME", "LOCATION", "STATE", "FINDINGS"}), shown({"NAME", "LOCATION", "STATE"});
+  std::string below;
   for (const doc::Place& place : list.items) {
     std::vector<std::string> findings = {place.held_because, joined(place.hazards, "; "), joined(place.notes, "; ")};
     std::erase(findings, "");
-    table.add({place.name, place.location, doc::word_of(place.state), or_dash(joined(findings, "; "))});
+    piped.add({place.name, place.location, doc::word_of(place.state), or_dash(joined(findings, "; "))});
+    shown.add({place.name, place.location, doc::word_of(place.state)});
+    for (const std::string& finding : findings) below += printable(place.name + ": " + finding) + "\n";
   }
-  return table;
+  return session.terminal.out_is_terminal ? session.aligned(shown) + below : piped.tab_separated();
 }
 
 std::set<std::string> held_places(const doc::PlaceList& list) {
@@ -32,7 +37,7 @@ std::set<std::string> held_places(const doc::PlaceList& list) {
 }
 
 int show_places(Session& session, const Reply<doc::PlaceList>& reply) {
-  const int shown = show(session, reply, place_table);
+  const int shown = show(session, reply, place_list_text);
   if (shown != 0) return shown;
   if (reply.value.rehearsal) {
     session.note("This cluster is a rehearsal, and cannot take anything over.\n");
@@ -47,7 +52,7 @@ int check_places(Session& session) {
   const int shown = show_places(session, reply);
   if (shown != 0 || std::ranges::all_of(reply.value.items, [](const doc::Place& place) { return place.hazards.empty(); }))
     return shown;
-  return session.fail(Exit::job_failed, "a place is unsafe");
+  return session.fail(Exit::job_failed, "an external target is unsafe");
 }
 
 int take_places_over(Session& session, const std::optional<std::string>& name) {
@@ -57,7 +62,7 @@ int take_places_over(Session& session, const std::optional<std::string>& name) {
   if (names.empty() && answer.value.rehearsal) {
     return session.fail(Exit::refused, "a rehearsal cannot take anything over; recover on empty drives, without --rehearsal");
   }
-  if (names.empty()) session.note("No place is held.\n");
+  if (names.empty()) session.note("No external target is held.\n");
   const std::string question = printable(fmt::format(
       "This cluster will write to and erase from {}. Any other cluster that uses them stops doing so, and can lose the objects "
       "of its remote classes.",
@@ -82,9 +87,9 @@ int take_places_over(Session& session, const std::optional<std::string>& name) {
 void add_place_commands(CLI::App& app, Options& options, const AddVerb& verb) {
   CLI::App* noun = app.add_subcommand("place", "Check and take over the targets of backups, remote classes and replication");
   noun->require_subcommand(1)->fallthrough();
-  verb(noun, "ls", "List the places, and whether this cluster may write to them",
+  verb(noun, "ls", "List the external targets, and whether this cluster may write to them",
        [](Session& session) { return show_places(session, call(session, doc::kListPlaces)); });
-  verb(noun, "check", "Probe every place for expiry rules, unreadable classes and overlaps", check_places);
+  verb(noun, "check", "Probe every external target for expiry rules, unreadable classes and overlaps", check_places);
   const auto name = std::make_shared<std::optional<std::string>>();
   CLI::App* take = verb(noun, "take-over", "Make this cluster the owner, after a recovery, a rollback or a move",
                         [name](Session& session) { return take_places_over(session, *name); });

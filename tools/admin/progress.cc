@@ -18,6 +18,7 @@ bool frees(const doc::Job& job) { return job.type == serve::JobKind::orphans; }
 
 std::string what_failed(const doc::Job& job) {
   if (job.findings && !job.findings->summary.empty()) return job.findings->summary;
+  if (job.type == serve::JobKind::scrub) return number_and_noun(job.failed_blocks, "problem") + " found";
   return fmt::format("{} {}", job.failed_blocks, frees(job) ? "drives were skipped" : "blocks failed");
 }
 

@@ -116,9 +116,9 @@ int end_of_restore(Session& session, const doc::Restore& job, const object& body
   if (const int printed = print_restore(session, job, body); printed != kRestoreOk) return printed;
   if (holds_rules(job)) {
     session.note(
-        fmt::format("Lifecycle, notification, replication and inventory rules of {} buckets are off. Check the data, then "
+        fmt::format("Lifecycle, notification, replication and inventory rules of {} are off. Check the data, then "
                     "run: gabion admin backup restore enable-rules {}\n",
-                    job.held_buckets, job.name));
+                    number_and_noun(job.held_buckets, "bucket"), job.name));
   }
   if (job.state == "done" && job.dry_run && job.space && job.space->fits != doc::RestoreFit::yes) {
     return session.fail(Exit::job_failed, fmt::format("the data {}; see the notes above", fit_text(job.space->fits)));

@@ -147,6 +147,10 @@ std::string lines_of(const boost::json::object& body) {
   return out;
 }
 
+std::string number_and_noun(std::uint64_t count, std::string_view noun) {
+  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
+}
+
 std::string percent(double part) { return fmt::format("{:.1f}%", part * 100); }
 
 std::string ago(std::string_view date, WallMicros now) {

@@ -76,6 +76,7 @@ std::string joined(const boost::json::array& texts, std::string_view separator);
 std::string joined(const std::vector<std::string>& texts, std::string_view separator);
 std::string lines_of(const boost::json::object& body);  // name and value of each member, a line each
 
+std::string number_and_noun(std::uint64_t count, std::string_view noun);  // "1 bucket", "2 buckets"
 std::string percent(double part);                // "57.3%"
 std::string ago(std::string_view date, WallMicros now);  // "12m ago"; "-" for no date
 std::string progress_bar(double part, std::size_t cells);

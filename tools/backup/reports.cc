@@ -1,9 +1,11 @@
 #include <fmt/format.h>
 #include <boost/json.hpp>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
+#include <tuple>
 
 #include "common/encoding.h"
 #include "common/text.h"
@@ -36,6 +38,9 @@ std::string_view state_of(const repository::SavedBucket& bucket) {
 task<Result<void>> list_buckets(Session& session) {
   CO_TRY(auto buckets, co_await session.repository.buckets());
   buckets = repository::with_former_buckets(std::move(buckets));
+  std::ranges::stable_sort(buckets, {}, [](const repository::SavedBucket& saved) {
+    return std::tie(saved.info.bucket().owner(), saved.info.bucket().name());
+  });
   admin::Table table({"TENANT", "BUCKET", "KIND", "STATE", "FROM", "TO", "ID"});
   for (const repository::SavedBucket& saved : buckets) {
     const metadata::Bucket& bucket = saved.info.bucket();
@@ -75,7 +80,7 @@ std::string_view state_of(const repository::Entry& entry) {
   return entry.latest ? "current" : "noncurrent";
 }
 
-std::string object_line(const Options& options, const repository::Entry& entry) {
+std::string object_line(const Options& options, const repository::Entry& entry, bool is_terminal) {
   const metadata::Version& version = entry.row.version();
   if (options.json) {
     std::string etag = hex_encode(as_bytes(version.etag()));
@@ -88,8 +93,13 @@ std::string object_line(const Options& options, const repository::Entry& entry) 
                                         {"state", state_of(entry)},
                                         {"clientEncrypted", entry.row.client_encrypted()}});
   }
+  const std::string modified = iso_date(version.modified_us()), key = admin::escaped_text(entry.key);
+  if (is_terminal) {
+    const std::string more = options.versions ? fmt::format("{:>8}  {:<10}  ", version.sequence(), state_of(entry)) : "";
+    return fmt::format("{}  {:>12}  {}{}", modified, version.size(), more, key);
+  }
   const std::string more = options.versions ? fmt::format("{}\t{}\t", version.sequence(), state_of(entry)) : "";
-  return fmt::format("{}\t{:>12}\t{}{}", iso_date(version.modified_us()), version.size(), more, admin::escaped_text(entry.key));
+  return fmt::format("{}\t{:>12}\t{}{}", modified, version.size(), more, key);
 }
 
 Result<double> parse_share(std::string_view given) {
@@ -107,8 +117,9 @@ Result<double> parse_share(std::string_view given) {
 
 task<Result<void>> list(Session& session) {
   if (session.options.bucket.empty()) co_return co_await list_buckets(session);
+  const bool is_terminal = admin::standard_terminal().out_is_terminal;
   const auto show = [&](const repository::Reader&, const repository::Entry& entry) -> task<Result<bool>> {
-    if (session.options.versions || is_current(entry)) CO_CHECK(print_line(object_line(session.options, entry)));
+    if (session.options.versions || is_current(entry)) CO_CHECK(print_line(object_line(session.options, entry, is_terminal)));
     co_return true;
   };
   co_return co_await session.walk(session.options.prefix, false, show);

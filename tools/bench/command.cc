@@ -114,7 +114,8 @@ void add_run_options(CLI::App& command, BenchOptions& options) {
 void add_bench_command(CLI::App& app, std::function<int()>& run) {
   CLI::App* command = app.add_subcommand("bench", "Load generator for any S3 endpoint");
   command->footer(
-      "Credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Objects stay in the bucket.");
+      "Credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Objects stay in the bucket. Failed requests are "
+      "counted in the report; they change the exit code only with --once, if none succeeded, or if --verify finds wrong data.");
   auto options = std::make_shared<BenchOptions>();
   add_target_options(*command, *options);
   add_load_options(*command, *options);

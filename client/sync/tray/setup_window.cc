@@ -79,7 +79,7 @@ GtkWidget* SetupWindow::make_sign_in_page() {
                    {{tr("_Server", "服务器(_S)"), server_, "https://files.example.com"},
                     {tr("_User", "用户名(_U)"), user_, ""},
                     {tr("_Password", "密码(_P)"), password_, ""},
-                    {tr("_Code", "验证码(_C)"), code_, tr("If you use a second factor", "启用两步验证时填写")},
+                    {tr("_Code", "验证码(_C)"), code_, tr("For two-factor authentication", "启用两步验证时填写")},
                     {tr("_Tenant", "租户(_T)"), tenant_, tr("If your administrator gave you one", "管理员提供时填写")}});
 }
 

@@ -220,7 +220,7 @@ task<Result<void>> record_undone_span(const Services& services, Tracker& tracker
   if (!job.leaves_out() && state.restore.undone().empty()) co_return Result<void>();
   if (job.leaves_out() && !state.restore.former().empty()) {
     tracker.note(
-        "computers move the changes that the recovery has lost here to .gabion/left-out instead of sending them again, "
+        "sync clients move the changes that the recovery lost here to .gabion/left-out instead of sending them again, "
         "also for files that cannot be restored");
   }
   add_span(job, source.buckets.front(), state.restore);

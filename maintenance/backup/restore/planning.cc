@@ -333,7 +333,7 @@ task<Result<Plan>> plan_bucket(const Services& services, Wish wish, Job job, con
   }
   if (!live) {
     if (metadata::is_disk(saved.id()) && job.target() == job.bucket() && !job.prefix().empty()) {
-      co_return Error(Errc::invalid, fmt::format("the disk '{}' was deleted, and its computers would take a part of it for the "
+      co_return Error(Errc::invalid, fmt::format("the disk '{}' was deleted, and sync clients would take a part of it for the "
                                                  "whole. Restore all of it, or this part under another name with --to",
                                                  job.bucket()));
     }
@@ -380,7 +380,7 @@ task<Result<Plan>> plan_restore(const Services& services, Wish wish, const std::
   job.set_leaves_out(has_chosen_time(wish) || is_implied);
   if (is_implied) {
     job.mutable_progress()->add_notes(
-        "the repository is read as of an earlier time, so later changes are left out: computers set them aside");
+        "the repository is read as of an earlier time, so later changes are left out: sync clients set them aside");
   }
   const auto make = wish.bucket.empty() ? &plan_accounts : &plan_bucket;
   CO_TRY(Plan plan, co_await make(services, std::move(wish), std::move(job), known));

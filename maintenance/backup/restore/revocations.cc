@@ -123,7 +123,7 @@ void AccessTable::add_entity(const std::string& label, const gateway::iam::User&
   add_keys(label, user);
   if (user.has_password()) add_part("the password", label, user.password().verifier());
   if (user.is_operator()) add_part("the rights of an operator", label);
-  if (user.contact().confirmed()) add_part("the mail address", label, user.contact().address());
+  if (user.contact().confirmed()) add_part("the email address", label, user.contact().address());
   if (!user.external_id().empty()) add_part("the binding", label, user.external_id());
   if (!user.openid().id().empty()) add_part("the OpenID account", label, user.openid().id());
   for (const std::string& group : user.groups()) add_part("the membership in the group " + group, label);

@@ -54,7 +54,7 @@ task<Result<doc::PasswordLink>> make_password_link(PeopleCall& call, doc::Contac
   const std::string console = call.backend.console_url("");
   doc::PasswordLink out{call.user, console + "#/welcome/" + link.token, {link.expires_us}, {}, doc::text_if_set(link.mailed_to)};
   if (!recipient.address.empty() && !out.mailed_to)
-    out.notes.emplace_back("no mail is sent: that needs `gabion admin alarm mail` and web.url");
+    out.notes.emplace_back("no email is sent: that needs `gabion admin alarm mail` and web.url");
   if (const auto address = gateway::http::Address::parse(console); address && address->is_loopback()) {
     out.notes.emplace_back("this address works only on the server itself; set web.url to the address that users open");
   }
@@ -93,7 +93,7 @@ task<Result<doc::User>> set_contact(PeopleCall& call, doc::ContactRequest given)
     if (given.email) TRY_OK(iam::set_mail_address(user, *given.email, call.backend.rng));
     return language.empty() ? Result<void>() : iam::set_language(user, language);
   };
-  co_return co_await edit_user(call, "a mail address or language", given.email.has_value(), edit);
+  co_return co_await edit_user(call, "an email address or language", given.email.has_value(), edit);
 }
 
 task<Result<doc::User>> set_operator(PeopleCall& call, doc::OperatorRequest given) {

@@ -103,7 +103,7 @@ inline constexpr Operation<PasswordLink, ContactRequest> kInviteUser{
 inline constexpr Operation<PasswordLink> kCreateResetLink{"POST", "tenants/{tenant}/users/{user}/reset", "CreateResetLink",
                                                           "Create a one-time link to replace a password."};
 inline constexpr Operation<User, ContactRequest> kSetContact{"POST", "tenants/{tenant}/users/{user}/contact", "SetContact",
-                                                             "Set a user's mail address or language."};
+                                                             "Set a user's email address or language."};
 inline constexpr Operation<User, OperatorRequest> kSetOperator{"POST", "tenants/{tenant}/users/{user}/operator", "SetOperator",
                                                                "Appoint or remove an operator. Only for root."};
 inline constexpr Operation<UserName, UserName> kRenameUser{"POST", "tenants/{tenant}/users/{user}/rename", "RenameUser",

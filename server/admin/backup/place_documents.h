@@ -30,8 +30,8 @@ BOOST_DESCRIBE_STRUCT(PlaceTakeOver, (), (name))
 
 inline constexpr Operation<PlaceList> kListPlaces{"GET", "places", "ListPlaces",
                                                   "The buckets and folders that the cluster uses elsewhere."};
-inline constexpr Operation<PlaceList> kCheckPlaces{"POST", "places/check", "CheckPlaces", "Probe every place."};
+inline constexpr Operation<PlaceList> kCheckPlaces{"POST", "places/check", "CheckPlaces", "Probe every external target."};
 inline constexpr Operation<PlaceList, PlaceTakeOver> kTakePlaceOver{"POST", "places/take-over", "TakePlaceOver",
-                                                                    "Make this cluster the owner of a place."};
+                                                                    "Make this cluster the owner of an external target."};
 
 }  // namespace gabion::serve::doc

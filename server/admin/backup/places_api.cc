@@ -61,7 +61,7 @@ task<Result<doc::PlaceList>> take_place_over(PlaceCall& call, doc::PlaceTakeOver
   std::erase_if(named, [&](const remotes::Place& place) { return place.name != given.name || !place.needs_owner; });
   if (named.empty()) {
     co_return Error(Errc::not_found,
-                    fmt::format("'{}' is no place that the cluster writes to; see: gabion admin place ls", given.name));
+                    fmt::format("'{}' is not a target that the cluster writes to; see: gabion admin place ls", given.name));
   }
   CO_TRY(call.notes, co_await call.places.take_over(call.ctx, std::move(named)));
   co_return co_await list_places(call);
@@ -90,7 +90,7 @@ task<Result<void>> PlacesApi::report(Context ctx, ClusterView& view) {
     CO_TRY(const bool rehearses, co_await places_.ownership().holds().is_rehearsal(ctx));
     view.reported.push_back(
         {Health::warn, "PLACE_HELD", fmt::format("nothing is written to {}: {}", what, shown.held_because),
-         rehearses ? "nothing: a rehearsal leaves production's places alone"
+         rehearses ? "nothing: a rehearsal leaves production's targets alone"
                    : "if this cluster is the one to keep, stop the other, then: gabion admin place take-over " + shown.name});
   }
   co_return Result<void>();

@@ -317,7 +317,8 @@ task<Result<void>> RestoreApi::report(Context ctx, ClusterView& view) {
                                "gabion admin backup restore status " + name});
     } else if (job.state() != restoring::STATE_RUNNING && restoring::leaves_rules_off(job)) {
       view.reported.push_back({Health::warn, "RESTORE_RULES_OFF",
-                               fmt::format("the restore {} has left the rules of {} buckets off", name, job.progress().held()),
+                               fmt::format("the restore {} has left the rules of {} bucket{} off", name, job.progress().held(),
+                                           job.progress().held() == 1 ? "" : "s"),
                                "gabion admin backup restore enable-rules " + name});
     }
   }

@@ -240,7 +240,7 @@ task<std::string> NodeClusterControl::why_no_leader(Context ctx) {
   for (const NodeId member : known) {
     if (member == self() || (next < answers.size() && answers[next++].has_value())) reached.push_back(gabion::to_string(member));
   }
-  co_return fmt::format("the cluster has no leader, so reads and writes fail: a quorum of metadata members must be up. This node "
+  co_return fmt::format("the cluster has no leader, so reads and writes fail: a quorum of metadata nodes must be up. This node "
                         "knows {} and reaches {}. {}, see docs/operate/recover-from-failures.md",
                         fmt::join(members, ", "), reached.empty() ? "none" : fmt::format("{}", fmt::join(reached, ", ")),
                         reached.size() == members.size() ? "If this lasts, look for damaged metadata in their logs; to recover"

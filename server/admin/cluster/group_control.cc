@@ -38,8 +38,8 @@ task<Result<void>> NodeClusterControl::transfer(Context ctx, std::uint32_t group
   const auto& members = known.members;
   const auto member = std::find_if(members.begin(), members.end(), [to](const RaftMemberView& m) { return m.node == to; });
   if (member == members.end() || member->role != RaftRole::voter) {
-    co_return Error(Errc::denied, fmt::format("{} is not a voting member of group {}; see: gabion admin raft status",
-                                              gabion::to_string(to), group));
+    co_return Error(Errc::denied,
+                    fmt::format("{} is not a voter of group {}; see: gabion admin raft status", gabion::to_string(to), group));
   }
   const auto is_unsound = [to](const NodeReport& report) { return report.node == to && report.up && report.lacks_sound_copy; };
   if (std::ranges::any_of(options_.reports(), is_unsound)) {

@@ -25,7 +25,8 @@ namespace {
 void add_finding(doc::Check& check, doc::CheckFinding finding) {
   check.state = std::max(check.state, finding.state);
   const auto same = std::ranges::find_if(check.findings, [&](const doc::CheckFinding& other) {
-    return other.state == finding.state && other.code == finding.code && other.action == finding.action;
+    return other.state == finding.state && other.code == finding.code && other.action == finding.action &&
+           other.is_error == finding.is_error;
   });
   if (same == check.findings.end())
     check.findings.push_back(std::move(finding));
@@ -93,7 +94,7 @@ std::string check_master_key(const ClusterSurvey& survey, doc::Check& check) {
   if (!exposed.empty()) {
     add_warning(check, "MASTER_KEY_ON_DRIVES",
                 fmt::format("the master key is on the drives of {}: anyone who has them can decrypt the data", exposed),
-                "on each node, run gabion admin cluster move-master-key FILE with a file on another disk, and follow its steps; "
+                "on each node, run gabion admin cluster move-master-key FILE with a file on another device and follow its steps; "
                 "then run gabion admin cluster rotate-master-key, and keep a copy of the new key");
   }
   std::string summary = "no node keeps the master key on its drives";
@@ -104,7 +105,7 @@ std::string check_master_key(const ClusterSurvey& survey, doc::Check& check) {
       summary += fmt::format("; the key file of {} is only in memory, so keep its source", to_string(node.id));
     } else if (const std::string_view why = why_temporary(device); !why.empty()) {
       add_warning(check, "TEMPORARY_MASTER_KEY", fmt::format("the master key file of {} is {}", to_string(node.id), why),
-                  "copy the file to a disk or named volume now, set GABION_MASTER_KEY_FILE, and restart the node");
+                  "copy the file to permanent storage or a named volume now, set GABION_MASTER_KEY_FILE, and restart the node");
     }
     const auto drive = std::ranges::find_if(survey.view.drives, [&](const DriveView& each) {
       return !each.out && each.machine == node.setup->master_key_machine && each.device == node.setup->master_key_device;
@@ -113,7 +114,7 @@ std::string check_master_key(const ClusterSurvey& survey, doc::Check& check) {
     add_warning(
         check, "MASTER_KEY_BESIDE_DRIVE",
         fmt::format("the master key file of {} is on the same device ({}) as {}", to_string(node.id), drive->device, drive->name),
-        "move the file to a disk that holds no drive, set GABION_MASTER_KEY_FILE, and restart the node");
+        "move the file to a device that holds no drive, set GABION_MASTER_KEY_FILE, and restart the node");
   }
   add_nodes_without_setup(survey, check);
   return summary;
@@ -219,8 +220,8 @@ std::string check_devices(const ClusterSurvey& survey, doc::Check& check) {
                   "start or upgrade their nodes, and replace drives that are down");
   }
   if (!untraced.empty()) {
-    add_unchecked(check, "DEVICE_UNTRACED", fmt::format("{} cannot be traced to a disk", fmt::join(untraced, ", ")),
-                  "make sure that no two drives share a disk (lsblk, zpool status); then pass --ignore devices");
+    add_unchecked(check, "DEVICE_UNTRACED", fmt::format("{} cannot be traced to a physical device", fmt::join(untraced, ", ")),
+                  "make sure that no two drives share a device (lsblk, zpool status); then pass --ignore devices");
   }
   return "no two drives are on one device";
 }
@@ -298,12 +299,12 @@ std::string check_memory(const ClusterSurvey& survey, doc::Check& check) {
 std::string check_mounts(const ClusterSurvey& survey, doc::Check& check) {
   const std::string exposed = nodes_with_setup(survey, [](const auto& setup) { return setup.could_create_cluster == true; });
   if (!exposed.empty()) {
-    add_warning(check, "MOUNTS_UNGUARDED", exposed + " would create a new, empty cluster if the disks failed to mount",
-                "set cluster.create to no or, outside a container, cluster.marker to a file on the system disk; then restart");
+    add_warning(check, "MOUNTS_UNGUARDED", exposed + " would create a new, empty cluster if the drives failed to mount",
+                "set cluster.create to no or, outside a container, cluster.marker to a file outside the drives; then restart");
   }
   for (const TemporaryDrives& temporary : temporary_drives(survey.view)) {
     add_warning(check, "TEMPORARY_DRIVE", temporary.message,
-                "move the data to a disk or volume: gabion admin drive add NODE PATH, then drive drain DRIVE");
+                "move the data to permanent storage: gabion admin drive add NODE PATH, then drive drain DRIVE");
   }
   for (const SurveyedBackup& backup : survey.backups.value_or(std::vector<SurveyedBackup>())) {
     const std::string nodes = nodes_with_setup(survey, [&](const doc::NodeSetup& setup) {
@@ -334,7 +335,7 @@ std::string check_alarms(const ClusterSurvey& survey, doc::Check& check) {
     add_warning(check, "NO_ALARMS", "nobody is told when a drive or a backup fails, unless Prometheus watches the cluster",
                 "gabion admin alarm mail, or alarm webhook; see docs/operate/alarms.md");
   }
-  return "problems are reported by mail or webhook";
+  return "problems are reported by email or webhook";
 }
 
 // While nodes are still to be upgraded, the operator is at work and nothing has been forgotten.
@@ -431,10 +432,12 @@ std::vector<doc::Check> evaluate_checklist(const ClusterSurvey& survey) {
       // The remedy for a node names it, which would keep the findings of several apart.
       const bool is_one_of_many =
           problem.code.name().starts_with("NODE_") && std::ranges::count(known, problem.code, &Problem::code) > 1;
-      add_warning(check, std::string(problem.code.name()), problem.message,
-                  is_one_of_many           ? "for the remedy of each, see: gabion admin status"
-                  : problem.action.empty() ? "wait: it ends by itself"
-                                           : problem.action);
+      doc::CheckFinding finding{doc::CheckState::warn, std::string(problem.code.name()), problem.message,
+                                is_one_of_many           ? "for the remedy of each, see: gabion admin status"
+                                : problem.action.empty() ? "wait: it ends by itself"
+                                                         : problem.action};
+      if (problem.severity == Health::error) finding.is_error = true;
+      add_finding(check, std::move(finding));
     }
     if (check.findings.empty()) check.summary = std::move(summary);
   }

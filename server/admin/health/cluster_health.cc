@@ -28,7 +28,7 @@ void leader_problems(const ClusterView& view, std::vector<Problem>& out) {
     if (!group.lost) continue;
     out.push_back({Health::error, "GROUP_WITHOUT_LEADER",
                    fmt::format("metadata group {} has no leader: its keys cannot be read or written", group.group),
-                   "start the members that are down"});
+                   "start the metadata nodes that are down"});
   }
 }
 
@@ -75,7 +75,7 @@ std::string two_members_text(const ClusterView& view) {
     };
     if (node.metadata) (std::ranges::any_of(view.groups, votes) ? voters : others).push_back(node.id);
   }
-  if (voters.size() != 1) return "with two metadata members, a single failure loses quorum";
+  if (voters.size() != 1) return "with two metadata nodes, a single failure loses quorum";
   const bool has_copy = std::ranges::all_of(view.groups, [&](const RaftGroupView& group) {
     const RaftMemberView* const member = member_in(group, others[0]);
     return member != nullptr && member->matched.value_or(0) != 0;
@@ -90,7 +90,7 @@ void metadata_problems(const ClusterView& view, std::vector<Problem>& out) {
   const auto less = [](const Voters& a, const Voters& b) { return a.may_fail() < b.may_fail(); };
   const auto worst = std::min_element(groups.begin(), groups.end(), less);
   const auto degraded = std::count_if(groups.begin(), groups.end(), [](const Voters& v) { return v.up < v.all; });
-  std::string action = "start the members that are down";
+  std::string action = "start the metadata nodes that are down";
   for (const NodeView& node : view.nodes) {
     if (!node.metadata_failed) continue;
     action += fmt::format("; the replicas of {} have failed: read its log, and restart it", to_string(node.id));
@@ -98,7 +98,7 @@ void metadata_problems(const ClusterView& view, std::vector<Problem>& out) {
   if (worst->all > 1 && worst->up < worst->all) {
     const std::string where = groups.size() == 1 ? "" : fmt::format(" in {} of {} groups", degraded, groups.size());
     out.push_back({Health::warn, "METADATA_DEGRADED",
-                   fmt::format("{} of {} metadata members are up{}; further failures tolerated: {}", worst->up,
+                   fmt::format("{} of {} metadata nodes are up{}; further failures tolerated: {}", worst->up,
                                worst->all, where, worst->may_fail()),
                    action});
   }
@@ -214,7 +214,7 @@ void audit_problems(const ClusterView& view, std::vector<Problem>& out) {
   for (const NodeView& node : view.nodes) {
     if (node.audit_failing) {
       out.push_back({Health::warn, "AUDIT_FAILING", fmt::format("{} cannot write its audit log", to_string(node.id)),
-                     "check the node's log; free disk space, or set audit.directory"});
+                     "check the node's log; free up space, or set audit.directory"});
     }
     if (node.audit_lost != 0) {
       out.push_back({Health::warn, "AUDIT_LOST",

@@ -43,8 +43,9 @@ BOOST_DESCRIBE_ENUM(CheckState, ok, warn, unchecked)
 struct CheckFinding {
   CheckState state = CheckState::warn;
   std::string code, message, action;
+  std::optional<bool> is_error = {};  // health counts it as an error; the state is still `warn`
 };
-BOOST_DESCRIBE_STRUCT(CheckFinding, (), (state, code, message, action))
+BOOST_DESCRIBE_STRUCT(CheckFinding, (), (state, code, message, action, is_error))
 
 struct Check {
   std::string name;

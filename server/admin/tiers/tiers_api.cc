@@ -135,7 +135,7 @@ Result<Tier> wanted_tier(const TierCall& call, const doc::TierSettings& given, c
   };
   if (parts.size() < 2 || location.size() > kTierLocationMax || std::ranges::any_of(parts, is_odd)) {
     return Error(Errc::invalid,
-                 "the place of a remote class is REMOTE/BUCKET[/PREFIX], of at most 512 bytes; see: gabion admin remote ls");
+                 "the target of a remote class is REMOTE/BUCKET[/PREFIX], of at most 512 bytes; see: gabion admin remote ls");
   }
   Tier out;
   out.set_id(known != nullptr ? known->id() : call.core.deps.rng.next() | 1);

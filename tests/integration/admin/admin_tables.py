@@ -4,9 +4,10 @@ completions, so a new list is tested too. tests/unit/admin/table_test.cc has tab
 import re
 import subprocess
 
+from manual import Terminal
 from operator_cli import admin, on_terminal
 from outcome import check, check_equal, run_test, say
-from server import ROOT, Server, binary
+from server import ROOT, Server, binary, clean_environment
 
 WIDTH, USAGE = 100, 2
 BUCKET, DISK, USER, TENANT = ("b" * 63, "d" * 63, "u" * 64, "t" * 32)
@@ -47,6 +48,25 @@ def table_in(text):
     return found[0].partition(HINT)[0].splitlines() if found else []
 
 
+def backup_listings(server):
+    s3, names = server.s3(), ["c-late", "a-late"]
+    check(all(s3.create_bucket(name).ok for name in names), "the buckets were not created")
+    admin(server, "backup", "now", "main", "--wait")
+    command = f"{binary()} backup ls --from {'repository' * 9} --passphrase-file secret"
+    with Terminal(server.directory, clean_environment(server.directory)) as terminal:
+        listed = [line.split("\t")[1] for line in terminal.run(command + " | cat").splitlines()]
+        check(set(names) < set(listed) and listed == sorted(listed), f"the order of the buckets: {listed}")
+        for more in ("", " --versions"):
+            shown, piped = (terminal.run(f"{command} --bucket {BUCKET}{more}{end}") for end in ("", " | cat"))
+            check("\t" not in shown and "\t" in piped and shown.split() == piped.split(), f"the objects: {shown!r}, {piped!r}")
+
+
+def scrub_summary(server):
+    job = next(line.split()[0] for line in admin(server, "job", "ls").stdout.splitlines() if "\tscrub\t" in line)
+    check(", 0 problems found" in on_terminal(server, "job", "show", job), "a scrub speaks of failures")
+    check(", 0 failed" in admin(server, "job", "show", job).stdout, "the text for scripts has changed")
+
+
 def body(directory):
     fitted = set()
     with Server(directory / ("long-path-" * 8), drives=4) as server:
@@ -64,6 +84,8 @@ def body(directory):
             wide = on_terminal(server, "--quiet", *command.split(), "--wide")
             names = [cell for cell in re.split("[\t\n]", piped.stdout) if len(cell) > 30]
             check(HINT not in wide + piped.stdout and all(name in wide for name in names), f"{command} --wide: {wide}")
+        backup_listings(server)
+        scrub_summary(server)
     check({"drive ls", "user ls", "key ls", "bucket ls", "quota ls", "backup ls", "usage"} <= fitted, f"only these were wide: {fitted}")
 
 

@@ -60,7 +60,7 @@ def second_factor(tenant, disk):
     succeeds(gil.sign_in(tenant=tenant.name, user="gil", password=PASSWORD, code=one_time_code(seed, step + 1)))
     for path, access in (("open/a", "download"), ("open", "view"), ("open", "upload")):
         refused = gil.send("POST", f"disk/{disk.name}/links", {"path": path, "access": access})
-        check(failure(refused) == WOULD_NOT_WORK and b"second factor" in refused.body, f"a link that needs the factor: {refused}")
+        check(failure(refused) == WOULD_NOT_WORK and b"two-factor" in refused.body, f"a link that needs the factor: {refused}")
     check_equal(disk.pages("links", "links"), [], "the links after the refusals")
 
     # Such a condition denies only sessions, and not long-term keys.

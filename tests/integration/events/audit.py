@@ -8,6 +8,7 @@ import ssl
 import subprocess
 import threading
 
+from operator_cli import on_terminal
 from outcome import check, check_equal, need, run_test, say, wait_until
 from s3 import S3, Credentials
 from server import ROOT, Server, binary, clean_environment
@@ -138,7 +139,10 @@ def tampering(server, webhook):
     server.stop()
     known = server.directory / "known"
     known.write_text("\n".join(webhook.lines))
-    audit(server, "verify", "--key", key, *segments(server))
+    piped = audit(server, "verify", "--key", key, *segments(server)).split("\t")
+    check_equal(piped[:2], ["n1", "intact"], "the verdict in a pipe")
+    shown = on_terminal(server, "audit", "verify", "--key", key, *map(str, segments(server)))
+    check_equal(shown.splitlines()[0], f"n1 is intact: {piped[2].split()[0]} records, all signed", "the verdict at a terminal")
     first, newest = segments(server)[0], segments(server)[-1]
     original = first.read_text()
     lines = original.splitlines(keepends=True)

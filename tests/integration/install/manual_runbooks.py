@@ -205,7 +205,7 @@ def cluster(home, terminal):
         failures.follow("A node is permanently lost")
         wait_healthy(terminal)
         check_photos()
-    failures.finish("Continue from the last metadata member", "Addresses have changed")
+    failures.finish("Continue from the last metadata node", "Addresses have changed")
     page.finish("Clocks", "Metadata ranges", "Try a cluster on one machine")
 
 
@@ -226,8 +226,8 @@ def keys_and_targets(home, terminal):
         node.environment["GABION_CLUSTER_MACHINE_ID"] = "another machine"
         node.restart()
         wait_until(lambda: "PLACE_HELD" in terminal.run("gabion admin status"), 60, "the backup is held", step=1)
-        places.follow("Take a place over")
-        places.follow("Unsafe places")
+        places.follow("Take over a target")
+        places.follow("Unsafe targets")
         wait_healthy(terminal)
     production.finish()
     keys.finish("Move the master key off the drives")  # first_server.py runs these

@@ -7,7 +7,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from mail import Webhook
-from operator_cli import admin, founder, joiner, problems, wait_code, wait_status
+from operator_cli import admin, founder, joiner, on_terminal, problems, wait_code, wait_status
 from outcome import check, check_equal, run_test, say
 
 
@@ -52,6 +52,9 @@ def body(directory):
     write_certificate(file, 90, -1)
     check_equal(wait_codes("CERTIFICATE_EXPIRED")["health"], "error", "health with an expired certificate")
     wait_alarm("CERTIFICATE_EXPIRED", "worse")
+    for output, state in ((on_terminal(first, "doctor"), "error"), (admin(first, "doctor", code=None).stdout, "warn")):
+        states = [line.split()[0] for line in output.splitlines() if "CERTIFICATE_EXPIRED" in line]
+        check_equal(states, [state], "the doctor's state for an expired certificate")
 
     say("a short-lived certificate is no problem until its renewal is overdue")
     write_certificate(file, 1, 0.33)

@@ -37,7 +37,7 @@ def mail_servers(server, directory):
     refuses(server, "--no-tls", "alarm", "mail", plain.url, *addresses)
     refuses(server, "needs smtp://", "alarm", "mail", starttls.url.replace("smtp", "smtps"), *addresses)
     refuses(server, "connect", "alarm", "mail", f"127.0.0.1:{free_port()}", *addresses)
-    refuses(server, "one mail address", "alarm", "mail", plain.url, "--from", "a@b\r\nBcc: c@d", "--to", OPERATORS)
+    refuses(server, "one email address", "alarm", "mail", plain.url, "--from", "a@b\r\nBcc: c@d", "--to", OPERATORS)
     plain.unknown.add("gone@firm.test")
     refuses(server, "no such mailbox", "alarm", "mail", plain.url, "--no-tls", "--from", SENDER, "--to", "gone@firm.test")
     check("mail" not in admin_json(server, "alarm", "show") and doctor_warns(server), "settings that failed were stored")

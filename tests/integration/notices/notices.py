@@ -144,7 +144,7 @@ def addresses(site):
     check_equal(bob.send("POST", "contact", {"address": "thief@else.test"}).status, 403, "a new address without the password")
     site.mail.unknown.add("bbo@firm.test")
     bob.must("POST", "contact", {"address": "bbo@firm.test", "password": PASSWORD})
-    site.check_told("bob@firm.test", "mail address")
+    site.check_told("bob@firm.test", "email address")
     check("no such mailbox" in problems(wait_code(site.server, "MAIL_REFUSED"))["MAIL_REFUSED"], "health does not name the cause")
     site.office.command("user", "set", "bob", "--email", "robert@firm.test")
     code = site.mail.next().link.rpartition("/")[2]
@@ -206,7 +206,7 @@ def changes(site):
         check(root.iam("UpdateLoginProfile", UserName="cleo", Password=password).ok, "the administrator's change failed")
         site.check_told("cleo@firm.test", "password")
     site.office.command("user", "set", "cleo", "--email", "")
-    site.check_told("cleo@firm.test", "mail address")
+    site.check_told("cleo@firm.test", "email address")
 
     minio = MinioAdmin(site.server, ROOT)
     minio.add_user(Credentials("dora", PASSWORD))

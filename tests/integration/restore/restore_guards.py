@@ -519,7 +519,7 @@ def repository_as_of(site):
             said = admin(site.server, "backup", "restore", "--cluster", "--from", far.endpoint + "/vault", *passphrase,
                          "--as-of", before, *more, "--yes", "--wait")
             site.check_settled(want, computer)
-            check_equal("computers set them aside" in said.stdout + said.stderr, not more, "whether a note says so")
+            check_equal("sync clients set them aside" in said.stdout + said.stderr, not more, "whether a note says so")
 
 
 CASES = (holders_connect_first, move_is_left_out, move_is_undone_in_place, move_is_lost_twice, overlaps_after_a_recovery,

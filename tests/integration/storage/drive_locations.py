@@ -17,7 +17,7 @@ def empty_mount_points(server):
     server.arguments = ["--cluster-create", "no"]
     server.start(wait=False)
     check(server.wait_exit() != 0, "the node made a cluster although cluster.create is no")
-    check("check that the disks are mounted" in server.log_tail(), f"no reason is given: {server.log_tail()}")
+    check("check that the drives are mounted" in server.log_tail(), f"no reason is given: {server.log_tail()}")
     check(not any(any(drive.iterdir()) for drive in server.drives), "something was written to the empty mount points")
     server.arguments = []
     server.start().stop()

@@ -335,7 +335,7 @@ TEST_CASE("more drives down than parity is an error, not a warning") {
   view.repair.waiting_blocks = 0;
   CHECK(serve::health(serve::problems(view)) == serve::Health::ok);
   view.nodes[0].up = view.drives[0].up = false;
-  CHECK(serve::problems(view)[0].message == "2 of 3 metadata members are up; further failures tolerated: 0");
+  CHECK(serve::problems(view)[0].message == "2 of 3 metadata nodes are up; further failures tolerated: 0");
 }
 
 }  // namespace gabion::test

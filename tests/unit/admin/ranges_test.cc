@@ -163,7 +163,7 @@ TEST_CASE("the group that can lose the fewest members is told") {
   view.groups[1].members[2].node = NodeId{5};  // which is down
   for (const auto& problem : serve::problems(view)) {
     if (problem.code == "METADATA_DEGRADED") {
-      CHECK(problem.message == "2 of 3 metadata members are up in 1 of 2 groups; further failures tolerated: 0");
+      CHECK(problem.message == "2 of 3 metadata nodes are up in 1 of 2 groups; further failures tolerated: 0");
       return;
     }
   }

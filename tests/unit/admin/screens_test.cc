@@ -98,7 +98,7 @@ TEST_CASE("the status of a cluster for people") {
   CHECK(rig.admin(admin::cluster_status) == Exit::ok);
   CHECK(rig.out ==
         "cluster   00112233   HEALTH_WARN   5/6 nodes   5/6 drives   leader n2\n"
-        "metadata  3/3 members   3 buckets   about 1204 objects\n"
+        "metadata  3/3 nodes   3 buckets   about 1204 objects\n"
         "data      60.0 GiB used of 600.0 GiB raw (10.0%)   4+2   ring epoch 9\n"
         "safety    every object survives 1 node or 1 drive\n"
         "rule      the cluster must survive the loss of a node (automatic)\n"
@@ -346,7 +346,7 @@ TEST_CASE("a drain that is waited for ends when the node can be removed: it has 
   rig.control.leaving = NodeId{4};
   rig.control.looks_until_left = 1;
   CHECK(rig.admin(admin::node_change, admin::Verb::drain, "n4") == Exit::ok);
-  CHECK(rig.err.find("n4 is a member of 1 metadata groups") != std::string::npos);
+  CHECK(rig.err.find("n4 is a member of 1 metadata group") != std::string::npos);
   CHECK(rig.control.looks_until_left < 0);
 }
 
@@ -407,8 +407,8 @@ TEST_CASE("jobs, scrub and repair") {
   ScreensRig rig;
   CHECK(rig.admin(admin::job_list) == Exit::ok);
   CHECK(rig.out ==
-        "JOB  TYPE       STATE    DONE   FAILED  STARTED  REASON\n"
-        "J-7  rebalance  running  57.3%  0       1m ago   node n4 added\n");
+        "JOB  TYPE       STATE    DONE   PROBLEMS  STARTED  REASON\n"
+        "J-7  rebalance  running  57.3%  0         1m ago   node n4 added\n");
   CHECK(rig.admin(admin::job_show, "J-7") == Exit::ok);
   CHECK(rig.out ==
         "J-7 rebalance  ███████████░░░░░░░░░ 57.3%  3.0 GiB moved  128.0 MiB/s  ETA 2m\n"

@@ -163,7 +163,7 @@ TEST_CASE("a node is drained, then removed, and not before") {
   check_refused(remove_node(state, NodeId{4}, {}), Errc::denied, "has been moved off n4/disk7");
   finish_jobs(state);
   CHECK(drained(state, drive_id(7)).value());
-  check_refused(remove_node(state, NodeId{4}, {}), Errc::denied, "member of the metadata");
+  check_refused(remove_node(state, NodeId{4}, {}), Errc::denied, "still holds a copy of the metadata");
   state.mutable_nodes(3)->set_metadata(false);
   const auto removed = remove_node(state, NodeId{4}, {});
   REQUIRE(removed.has_value());

@@ -7,14 +7,14 @@ import { attempt, Badge, Button, Card, Checkbox, FormDialog, Loaded, Name, TextF
 import { common, navigate, openDialog, route, toast, useDraft, useLoad } from "../kit";
 
 const t = defineTexts({
-  title: ["Mail", "邮件"],
+  title: ["Email", "邮件"],
   hint: ["For notices, and for a forgotten password.", "用于接收通知和找回密码。"],
   directoryHint: ["For notices.", "用于接收通知。"],
   none: ["No address", "未设置地址"],
-  unconfirmed: ["Open the link in the mail to confirm it", "请打开邮件中的链接进行确认"],
+  unconfirmed: ["Open the link in the email to confirm it", "请打开邮件中的链接进行确认"],
   confirmed: ["Your address is confirmed", "邮箱地址已确认"],
   change: ["Change address", "修改地址"],
-  address: ["Mail address", "邮箱地址"],
+  address: ["Email address", "邮箱地址"],
   addressHint: ["It gets a link to confirm it. Leave it empty to remove it.", "此地址会收到确认链接。留空则删除地址。"],
   password: ["Your password", "你的密码"],
   shares: ["When something is shared with me", "有人与我共享内容时"],

@@ -40,7 +40,7 @@ export const t = defineTexts({
   noDisks: ["No disks yet", "还没有网盘"],
   noDisksHint: ["The space that your files take appears here.", "文件占用的空间会显示在这里。"],
 
-  secondFactor: ["Second factor", "两步验证"],
+  secondFactor: ["Two-factor authentication", "两步验证"],
   secondFactorHint: [
     "A code from an authenticator app, in addition to your password.",
     "启用后，用密码登录时还需输入验证器应用生成的验证码。",
@@ -59,7 +59,7 @@ export const t = defineTexts({
     "These codes are not right. Enter two that follow each other, and check the clock of your phone.",
     "验证码不正确。请输入连续的两个验证码，并检查手机时间。",
   ],
-  authenticatorAdded: ["The second factor is on.", "两步验证已启用。"],
+  authenticatorAdded: ["Two-factor authentication is on.", "两步验证已启用。"],
   removeAuthenticator: ["Remove this authenticator?", "移除此验证器？"],
   removeAuthenticatorHint: ["Its codes will stop working.", "它生成的验证码将失效。"],
   recoveryCodes: ["Recovery codes", "恢复码"],

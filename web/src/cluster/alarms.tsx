@@ -11,7 +11,7 @@ import { get, post } from "./api";
 const t = defineTexts({
   title: ["Alarms", "告警"],
   hint: ["A problem that lasts is reported here, and so is its end.", "持续存在的问题及其解除都会发送到这里。"],
-  mail: ["Mail", "邮件"],
+  mail: ["Email", "邮件"],
   mail_hint: ["Also for invitations, forgotten passwords and notices to users.", "也用于邀请、找回密码和发给用户的通知。"],
   webhook: ["Webhook", "Webhook"],
   webhook_hint: ["Slack, ntfy, DingTalk, WeCom, Feishu, or plain JSON.", "支持 Slack、ntfy、钉钉、企业微信、飞书或普通 JSON。"],

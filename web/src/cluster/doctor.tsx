@@ -38,18 +38,19 @@ const PLACES: Record<string, string[]> = {
   health: ["cluster"],
 };
 
-const TONES = { ok: "good", warn: "warning", unchecked: "info" } as const;
+const TONES = { ok: "good", warn: "warning", error: "bad", unchecked: "info" } as const;
 
 const title = defineTexts(TITLES);
 const isKnown = (name: string): name is keyof typeof TITLES => Object.hasOwn(TITLES, name);
 
 function CheckItem({ name, state, summary, findings }: Admin.Check) {
   const place = state !== "ok" && PLACES[name];
+  const shown = findings.some(({ isError }) => isError) ? "error" : state;
   return (
     <li class="stack tight">
       <div class="row">
         <h3>{isKnown(name) ? title(name) : name}</h3>
-        <Badge tone={TONES[state]}>{t(`check ${state}`)}</Badge>
+        <Badge tone={TONES[shown]}>{t(`check ${shown}`)}</Badge>
         {place && <a href={href(place)}>{t("openPage")}</a>}
       </div>
       {summary && <ServerText>{summary}</ServerText>}

@@ -32,9 +32,9 @@ export const t = defineTexts({
     "在其他硬盘或服务器上保存副本，以防本机损毁。",
   ],
   backup_action: ["Add a backup", "添加备份"],
-  alarms: ["Alarms and mail", "告警与邮件"],
+  alarms: ["Alarms and email", "告警与邮件"],
   alarms_hint: [
-    "Hear of a failed drive or backup, and have invitations mailed.",
+    "Get an alarm when a drive or backup fails, and send invitations by email.",
     "硬盘或备份出现故障时获得通知，并通过邮件发送邀请。",
   ],
   alarms_action: ["Set up alarms", "设置告警"],

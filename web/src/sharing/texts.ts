@@ -108,7 +108,7 @@ export const t = defineTexts({
     "网盘的链接规则刚刚更改，不允许此链接。请检查选项后重试。",
   ],
   LinkWouldNotWork: [
-    "The link would not work. A policy allows this only with a second factor, a signed request or HTTPS, which its visitors lack.",
+    "The link would not work. A policy needs two-factor authentication, a signed request or HTTPS, which its visitors lack.",
     "此链接将无法使用。策略要求双重验证、签名请求或 HTTPS，而链接的访客不具备这些条件。",
   ],
 

@@ -55,7 +55,7 @@ export const t = defineTexts({
   ],
   endDevices: ["Also sign out my devices", "同时让我的设备退出登录"],
   endDevicesHint: [
-    "Computers that sync keep their access otherwise. Choose this if somebody else may know your password.",
+    "Your devices keep their access otherwise. Choose this if somebody else may know your password.",
     "否则，正在同步的电脑仍可继续访问。如果密码可能已泄露，请勾选此项。",
   ],
   devicesRemain: [
@@ -69,8 +69,8 @@ export const t = defineTexts({
   orRecoveryCode: ["From your authenticator app, or a recovery code.", "输入验证器应用中的验证码，或一个恢复码。"],
 
   forgot: ["Forgot your password?", "忘记密码？"],
-  userOrAddress: ["User name or mail address", "用户名或邮箱地址"],
-  sendReset: ["Mail me a link", "发送重置链接"],
+  userOrAddress: ["User name or email address", "用户名或邮箱地址"],
+  sendReset: ["Email me a link", "发送重置链接"],
   resetSent: [
     "If this account has a confirmed address, a link is on its way. If none arrives, ask your administrator.",
     "如果该账户有已确认的邮箱地址，链接已发出。如未收到，请联系管理员。",

@@ -32,7 +32,7 @@ Result<remote::Login> read_login(const Arguments& arguments) {
   if (login.user.empty()) return Error(Errc::invalid, "No user was given.");
   TRY(login.password, read_answer("Password: ", Echo::off));
   if (login.password.empty()) return Error(Errc::invalid, "No password was given.");
-  TRY(const std::string code, read_answer("Code of the second factor (Enter if you have none): ", Echo::on));
+  TRY(const std::string code, read_answer("Two-factor authentication code (Enter if you have none): ", Echo::on));
   login.code = trim(code);
   return login;
 }

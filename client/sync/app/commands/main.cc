@@ -113,7 +113,7 @@ class CommandLine {
     login.add_option("--tenant", arguments_.tenant, "The user's tenant, unless it is the default one");
     login.add_flag("--browser", arguments_.browser, "Sign in at the web application, without typing a password here")
         ->excludes("--user", "--tenant");
-    login.footer("From a pipe, it reads a line each: the user (without --user), the password, and the second factor's code.");
+    login.footer("From a pipe, it reads a line each: the user (without --user), the password, and the two-factor code.");
     add_json_flag(login);
     add("logout", log_out, "Revoke this device's key").add_option("URL", arguments_.url, "The server, if there are several");
     CLI::App& disks = add("disks", list_disks, "List your disks");

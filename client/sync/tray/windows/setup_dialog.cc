@@ -24,7 +24,7 @@ SetupDialog::SetupDialog(Forms& forms, std::function<void()> added)
   set_text(IDC_BROWSE, tr("&Browse…", "浏览(&B)…"));
   set_text(IDC_BACK, tr("Use &another account", "使用其他账户(&A)"));
   send(IDC_SERVER, EM_SETCUEBANNER, TRUE, L"https://files.example.com");
-  send(IDC_CODE, EM_SETCUEBANNER, TRUE, wide(tr("If you use a second factor", "启用两步验证时填写")).c_str());
+  send(IDC_CODE, EM_SETCUEBANNER, TRUE, wide(tr("For two-factor authentication", "启用两步验证时填写")).c_str());
   send(IDC_TENANT, EM_SETCUEBANNER, TRUE, wide(tr("If your administrator gave you one", "管理员提供时填写")).c_str());
 }
 

@@ -49,7 +49,7 @@ for drive in $DRIVES; do mkdir -p "$drive"; done
 until has_node || ask_for_token; do
   if may_create && known=$(marker); then
     case $known in
-      *'"cluster-exists"'*) echo "The volumes are empty, but the cluster exists: check that the disks are mounted" >&2 ;;
+      *'"cluster-exists"'*) echo "The volumes are empty, but the cluster exists: check that the drives are mounted" >&2 ;;
       *) create_cluster; continue ;;
     esac
   fi
