@@ -150,6 +150,11 @@ void Tree::stamp(std::string row) {
   tx_.put(Table::other, std::move(row), std::move(value));
 }
 
+void Tree::stamp_folders(const tree::Walk& walk, std::size_t depth) {
+  stamp(keys::change_stamp(bucket_, tree::kRootFolder));
+  for (std::size_t i = 0; i < depth; ++i) stamp(keys::change_stamp(bucket_, walk.folders[i].row.entry().folder()));
+}
+
 void Tree::write_entry(const JournalEntry& entry) { tx_.write(Table::journal, keys::journal(bucket_, entry.sequence()), entry); }
 
 void Tree::write_change(JournalEntry entry, const tree::Walk& walk, std::size_t depth) {
@@ -161,8 +166,7 @@ void Tree::write_change(JournalEntry entry, const tree::Walk& walk, std::size_t 
     for (std::size_t i = 0; i < depth; ++i) entry.add_folders(walk.folders[i].row.entry().folder());
   }
   write_entry(entry);
-  stamp(keys::change_stamp(bucket_, tree::kRootFolder));
-  for (std::size_t i = 0; i < depth; ++i) stamp(keys::change_stamp(bucket_, walk.folders[i].row.entry().folder()));
+  stamp_folders(walk, depth);
 }
 
 // Journals, under the sequence that was taken last, that a folder of the walk began or ceased to be implied.

@@ -68,6 +68,7 @@ class Tree {
   void unindex(const std::string& key, const Version& row);
   // Gives a row of keys::change_stamp() or keys::rename_stamp() a value that it has never had.
   void stamp(std::string row);
+  void stamp_folders(const tree::Walk& walk, std::size_t depth);  // the root, and the first `depth` folders
   void write_entry(const JournalEntry& entry);
   // For a change of a node in the folder of the walk at `depth`.
   void write_change(JournalEntry entry, const tree::Walk& walk, std::size_t depth);

@@ -104,6 +104,7 @@ void Tree::move_history(std::vector<Version>& versions, const std::string& from,
 // The source's folders are read again, as the target may share them.
 Result<void> Tree::leave_source(const MoveNode& command, const Version& moved, bool keeps_rows) {
   TRY(tree::Walk from, walk(tx_, bucket_, command.source()));
+  stamp_folders(from, from.folders.size());
   return count_child(from, command.source(), -1, keeps_rows ? 0 : -1, moved);
 }
 
