@@ -5,7 +5,9 @@
 #include "common/encoding.h"
 #include "common/log.h"
 #include "gateway/console/contact.h"
+#include "gateway/iam/names.h"
 #include "gateway/iam/one_time.h"
+#include "gateway/iam_api/app_requests.h"
 #include "gateway/iam_api/authorize.h"
 #include "gateway/iam_api/device_approvals.h"
 #include "gateway/iam_api/facts.h"
@@ -77,6 +79,7 @@ task<Result<json::object>> create_device(const OwnCall& call, const iam::User& u
   json::object out;
   out["access_key"] = key.id;
   out["secret_key"] = key.secret;
+  out["user_id"] = user.id();
   co_return out;
 }
 
@@ -84,6 +87,28 @@ task<Result<json::object>> approve_device(const OwnCall& call, const iam::User& 
   CO_TRY(const auto grant, device_grant(call, user));
   const std::string digest = hex_decode(text_in(call.body, "digest")).value_or(""), code = text_in(call.body, "code");
   CO_CHECK(co_await iam::api::approve_device(call.backend, call.exchange.context(), grant, digest, code));
+  co_return json::object();
+}
+
+task<Result<json::object>> describe_app(const OwnCall& call, const iam::User&) {
+  CO_TRY(const auto query, iam::api::Parameters::parse(call.exchange.head().query()));
+  CO_TRY(const auto asking, iam::api::open_app_request(call.backend, query.get("request")));
+  json::object out;
+  out["app"] = asking.app;
+  out["address"] = asking.address;
+  out["browser_address"] = iam::api::client_address(call.exchange.head());
+  co_return out;
+}
+
+task<Result<json::object>> approve_app(const OwnCall& call, const iam::User& user) {
+  CO_TRY(const auto grant, device_grant(call, user));
+  CO_TRY(const auto asking, iam::api::open_app_request(call.backend, text_in(call.body, "request")));
+  // The app would not show this error.
+  if (std::ranges::count(user.keys(), true, &iam::AccessKey::device) >= std::ptrdiff_t{iam::kDevicesMax}) {
+    co_return Error(Errc::too_large, "You have too many devices. Sign one out under My account first.");
+  }
+  const std::string code = iam::api::approval_code(asking.digest);
+  CO_CHECK(co_await iam::api::approve_device(call.backend, call.exchange.context(), grant, asking.digest, code));
   co_return json::object();
 }
 
@@ -112,6 +137,8 @@ constexpr OwnRoute kOwnRoutes[] = {
     {"POST", "sessions/end-all", end_all_sessions},
     {"POST", "devices", create_device},
     {"POST", "devices/approve", approve_device},
+    {"GET", "devices/app", describe_app},
+    {"POST", "devices/app", approve_app},
     {"GET", "contact", show_contact},
     {"POST", "contact", change_contact},
     {"POST", "contact/confirm", confirm_contact},

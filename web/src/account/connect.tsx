@@ -7,6 +7,7 @@ import { Card, Command, Copyable, Facts, Form, href, Notice, Page, route, Tabs, 
 import { t } from "./connect_texts";
 import { WithEndpoint } from "./endpoint";
 import { Installers } from "./installers";
+import { NextcloudApps } from "./nextcloud_apps";
 import { QrCode } from "./qr_code";
 import { type System, systemOf } from "./user_agent";
 
@@ -57,6 +58,7 @@ function Ways({ system, url }: { system: System; url: string }) {
           <Command text={`gabion-sync login ${url} --browser`} />
         </Card>
       )}
+      {webdav && <NextcloudApps url={url} phone={system === "iOS" || system === "Android" ? NAMES[system] : undefined} />}
       <div class="columns">
         <Card title={t("inApp")}>
           {webdav ? <AppPassword system={system} address={`${url}/_dav/`} /> : <Notice>{t("davOff")}</Notice>}

@@ -19,6 +19,27 @@ export const t = defineTexts({
     "尚未提供适用于该系统的安装程序。请将其放入服务器上的某个目录，并在 web.installers 设置中指定该目录。",
   ],
   startClient: ["Then start Gabion Sync, and enter this address.", "然后启动 Gabion Sync，并输入此地址。"],
+  nextcloud: ["Use Nextcloud’s app", "使用 Nextcloud 的应用"],
+  nextcloudComputer: [
+    "It syncs a folder. With this server, it is a preview on Windows and Macs.",
+    "它可同步文件夹。在 Windows 和 Mac 上与此服务器配合使用尚属预览。",
+  ],
+  nextcloudPhone: [
+    "It opens your files and uploads photos. With this server, it is a preview.",
+    "它可打开文件并上传照片。与此服务器配合使用尚属预览。",
+  ],
+  nextcloudSteps: [
+    "Install the free Nextcloud app, choose Log in, and enter this address.",
+    "安装免费的 Nextcloud 应用，选择“登录”，然后输入此地址。",
+  ],
+  phoneName: ["Name of the phone", "手机名称"],
+  showCode: ["Show a QR code", "显示二维码"],
+  showCodeHint: ["Or scan a QR code on the app’s login screen.", "也可以在应用的登录界面扫描二维码。"],
+  loginCode: ["QR code for Nextcloud’s app", "用于 Nextcloud 应用的二维码"],
+  loginCodeWarning: [
+    "Scan this in the app. It holds a password for your files, so let nobody else see it. You can sign the phone out under My account.",
+    "请在应用内扫码。二维码包含可访问你文件的密码，请勿让他人看到。可在“我的账户”中让该手机退出登录。",
+  ],
   inApp: ["Open your files in an app", "在应用中打开文件"],
   macOS: [
     "In Finder, choose Go > Connect to Server, and enter this address.",

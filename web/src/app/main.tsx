@@ -9,7 +9,7 @@ const loadSignIn = () => import("../signin/index");
 
 function Entrance() {
   const user = session.value;
-  const standsAlone = ["welcome", "device"].includes(route.value.path[0] ?? "");
+  const standsAlone = ["welcome", "device", "app"].includes(route.value.path[0] ?? "");
   if (standsAlone || !user || !server.value || user.must_change_password) return <Area load={loadSignIn} />;
   return <Shell key={user.arn} server={server.value} session={user} />;
 }

@@ -1,8 +1,8 @@
-// The page that `gabion-sync login --browser` opens.
+// The pages that `gabion-sync login --browser` and Nextcloud's apps open.
 import { useState } from "preact/hooks";
 import { sendJson } from "../api/http";
 import { type Session, signOut } from "../api/session";
-import { Button, Form, messageOf, navigate, Notice, TextField, useDraft } from "../kit";
+import { Button, Form, Loaded, messageOf, navigate, Notice, TextField, useDraft, useLoad } from "../kit";
 import { Frame } from "./frame";
 import { t } from "./texts";
 
@@ -43,6 +43,16 @@ export function DeviceApproval({ session, digest, suggested }: { session: Sessio
         <TextField label={t("deviceCode")} placeholder="xxxx-xxxx" required autofocus {...bind("code")} />
         <TextField label={t("deviceName")} required {...bind("name")} />
       </Form>
+    </Frame>
+  );
+}
+
+export function AppPage(props: { session: Session; request: string }) {
+  return (
+    <Frame title={t("connectDevice")}>
+      <Loaded of={useLoad(() => import("./app"), [])}>
+        {({ AppApproval }) => <AppApproval {...props} {...{ t, switchUser }} />}
+      </Loaded>
     </Frame>
   );
 }

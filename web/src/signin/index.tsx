@@ -4,7 +4,7 @@ import { organization, type Server, server, session, signOut } from "../api/sess
 import { hasCode } from "../files/errors";
 import { Button, Checkbox, common, Copyable, Form, Loading, messageOf, Notice, route, TextField, useDraft } from "../kit";
 import { unsentCount } from "../upload/queue";
-import { DeviceApproval } from "./device";
+import { AppPage, DeviceApproval } from "./device";
 import { ForgotPassword } from "./forgot";
 import { Frame } from "./frame";
 import { finishWithProvider, isBackFromProvider, leaveForProvider } from "./openid";
@@ -115,9 +115,10 @@ export default function Entrance() {
   }
   if (page === "device" && session.value)
     return <DeviceApproval key={secret} session={session.value} digest={secret} suggested={more} />;
+  if (page === "app" && session.value) return <AppPage key={secret} session={session.value} request={secret} />;
   return (
     <Frame title={t("signIn")}>
-      {page === "device" && <p class="muted">{t("signInForDevice")}</p>}
+      {(page === "device" || page === "app") && <p class="muted">{t("signInForDevice")}</p>}
       <SignIn {...server.value} />
     </Frame>
   );
