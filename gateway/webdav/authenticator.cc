@@ -25,7 +25,7 @@ task<Outcome<>> Authenticator::identify(Request& request) {
   if (!protects_secrets(head)) co_return Failure(kNeedsTls);
   const Sender sender = sender_of(head);
   if (sender == Sender::page) co_return Failure(kFromWebPage);
-  auto sent = parse_basic(head.get("authorization"));
+  auto sent = request.credentials();
   const bool has_suffix = sent && sent->user.ends_with(kExtensionSuffix);
   if (sender == Sender::same_origin && !has_suffix) co_return Failure(kFromSameOrigin);
   if (!sent || (sender == Sender::window && has_suffix)) co_return Failure(kNoCredentials);

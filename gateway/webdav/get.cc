@@ -44,6 +44,8 @@ void set_validators(Request& request, const metadata::Version& version) {
   request.exchange.set_header("Last-Modified", http_date(modification_time(version)));
 }
 
+}  // namespace
+
 task<Outcome<>> send_file(const Service& service, Request& request, objects::OpenObject& object) {
   Resource file(request, request.location);
   const metadata::Version& version = *file.entry.emplace().mutable_version() = object.version();
@@ -66,6 +68,7 @@ task<Outcome<>> send_file(const Service& service, Request& request, objects::Ope
   }
   http::Exchange& exchange = request.exchange;
   set_validators(request, version);
+  request.announce(version);
   exchange.set_header("Content-Type", http::sanitize_header_value(content_type_of(version)));
   exchange.set_header("Accept-Ranges", "bytes");
   if (part) exchange.set_header("Content-Range", http::content_range(range, version.size()));
@@ -76,8 +79,6 @@ task<Outcome<>> send_file(const Service& service, Request& request, objects::Ope
   }
   co_return Outcome<>();
 }
-
-}  // namespace
 
 task<Outcome<>> get(const Service& service, Request& request) {
   if (request.location.path.empty()) co_return co_await get_folder(service, request);

@@ -18,6 +18,7 @@ namespace gabion::gateway::webdav {
 
 class SetAside;
 class ShareNames;
+struct PropertyUpdate;
 
 struct Service {
   const objects::Layer& layer;
@@ -45,12 +46,21 @@ task<Outcome<>> options(const Service& service, Request& request);
 // The OPTIONS of CORS, which has no credentials.
 task<Outcome<>> preflight(const Service& service, Request& request);
 task<Outcome<>> get(const Service& service, Request& request);
+// The response to GET or HEAD, for a file that is open.
+task<Outcome<>> send_file(const Service& service, Request& request, objects::OpenObject& object);
 task<Outcome<>> propfind(const Service& service, Request& request);
 task<Outcome<>> proppatch(const Service& service, Request& request);
+// The same, after the body was parsed.
+task<Outcome<>> apply_proppatch(const Service& service, Request& request, const std::vector<PropertyUpdate>& updates);
 task<Outcome<>> put(const Service& service, Request& request);
+// The work of PUT with any content, without sending the response. Returns whether a file was replaced.
+task<Outcome<bool>> write_file(const Service& service, Request& request, const objects::ByteSource& content,
+                               std::optional<std::uint64_t> length);
 task<Outcome<>> make_collection(const Service& service, Request& request);
 task<Outcome<>> delete_resource(const Service& service, Request& request);
 task<Outcome<>> copy_or_move(const Service& service, Request& request);
+// The work of COPY and MOVE, without the response. Returns whether something was replaced, and sets `is_folder`.
+task<Outcome<bool>> transfer_to(const Service& service, Request& request, Location to, bool overwrites, bool& is_folder);
 task<Outcome<>> lock_resource(const Service& service, Request& request);
 task<Outcome<>> unlock_resource(const Service& service, Request& request);
 

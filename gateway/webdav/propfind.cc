@@ -194,6 +194,10 @@ task<Outcome<>> propfind(const Service& service, Request& request) {
 task<Outcome<>> proppatch(const Service& service, Request& request) {
   CO_TRY(const std::string body, co_await request.read_xml());
   CO_TRY(const auto updates, parse_proppatch(body));
+  co_return co_await apply_proppatch(service, request, updates);
+}
+
+task<Outcome<>> apply_proppatch(const Service& service, Request& request, const std::vector<PropertyUpdate>& updates) {
   for (std::uint64_t attempt = 1;; ++attempt) {
     const auto response = co_await patch_once(service, request, updates);
     if (response)

@@ -14,9 +14,19 @@ namespace gabion::gateway::webdav {
 namespace {
 
 constexpr Duration kShareNamesAgeMax = std::chrono::seconds(10);
-constexpr std::size_t kListedTitleBytesMax = 160, kListedOwnerBytesMax = 80;
+constexpr std::size_t kListedOwnerBytesMax = 80;
 
-// At most `most` bytes of whole characters, which Windows accepts in a name.
+std::string listed_share_name(const iam::TenantView* tenant, const objects::VisibleDisk& share) {
+  return fmt::format("{} ({})", name_part(share.title, kListedTitleBytesMax), share_label(tenant, share));
+}
+
+std::string listed_disk_name(const objects::VisibleDisk& disk) {
+  if (disk.title.empty() || equals_ignoring_case(disk.title, disk.name)) return disk.name;
+  return fmt::format("{} ({})", name_part(disk.title, kListedTitleBytesMax), disk.name);
+}
+
+}  // namespace
+
 std::string name_part(std::string_view text, std::size_t most) {
   text = strip(text);
   while (most != 0 && most < text.size() && (static_cast<unsigned char>(text[most]) & 0xc0) == 0x80) --most;
@@ -27,21 +37,12 @@ std::string name_part(std::string_view text, std::size_t most) {
   return out.empty() ? "_" : out;
 }
 
-std::string listed_share_name(const iam::TenantView* tenant, const objects::VisibleDisk& share) {
+std::string share_label(const iam::TenantView* tenant, const objects::VisibleDisk& share) {
   const std::string& home_of = share.record.home_of();
   const auto owner = tenant != nullptr && !home_of.empty() ? iam::find_person(*tenant, home_of) : std::nullopt;
   const std::string_view from = owner ? owner->shown() : objects::name_in_tenant(share.record.name());
-  // With its label, a name never passes to another share.
-  return fmt::format("{} ({}, {})", name_part(share.title, kListedTitleBytesMax), name_part(from, kListedOwnerBytesMax),
-                     share.name.substr(share.name.rfind('-') + 1));
+  return fmt::format("{}, {}", name_part(from, kListedOwnerBytesMax), share.name.substr(share.name.rfind('-') + 1));
 }
-
-std::string listed_disk_name(const objects::VisibleDisk& disk) {
-  if (disk.title.empty() || equals_ignoring_case(disk.title, disk.name)) return disk.name;
-  return fmt::format("{} ({})", name_part(disk.title, kListedTitleBytesMax), disk.name);
-}
-
-}  // namespace
 
 std::vector<std::string> ShareNames::assign(const objects::Call& call, const std::vector<objects::VisibleDisk>& disks) {
   const iam::TenantPtr tenant = directory_.tenant(call.identity->tenant);

@@ -26,8 +26,8 @@ class Transfer {
       : service_(service), request_(request), source_(source), entry_(entry), moves_(request.head.method == "MOVE") {}
 
   // Returns whether something was replaced.
-  task<Outcome<bool>> run(Location to) {
-    CO_TRY(overwrites_, parse_overwrite(request_.head.get("overwrite")));
+  task<Outcome<bool>> run(Location to, bool overwrites) {
+    overwrites_ = overwrites;
     CO_TRY(depth_, parse_depth(request_.head.get("depth")));
     CO_CHECK(check_shape(to));
     if (moves_) CO_CHECK(co_await authorize(service_, request_, "s3:DeleteObject", source_.key()));
@@ -109,6 +109,7 @@ class Transfer {
     if (renames) service_.set_aside.note_move(source_, key, service_.layer.clock().now());
     if (source_.is_file()) co_await note_seen(service_, request_, target, placed->entry().content());
     if (source_.is_file()) co_await correct_type(target, *placed);
+    request_.announce(*placed);
     co_return target.entry.has_value();
   }
 
@@ -220,17 +221,23 @@ class Transfer {
 
 }  // namespace
 
+task<Outcome<bool>> transfer_to(const Service& service, Request& request, Location to, bool overwrites, bool& is_folder) {
+  request.destination = to.disk + "/" + to.path;
+  CO_TRY(const Running::Claim claim, service.running.claim(request));
+  CO_TRY(const Resource source, co_await look_up(service, request, request.location));
+  if (!source.entry) co_return Failure(kNotFound);
+  is_folder = source.is_folder();
+  Transfer transfer(service, request, source, *source.entry);
+  co_return co_await transfer.run(std::move(to), overwrites);
+}
+
 task<Outcome<>> copy_or_move(const Service& service, Request& request) {
   CO_TRY(Location named, parse_destination(request.head));
   CO_TRY(const Location to, co_await service.share_names.resolve(request, std::move(named)));
-  request.destination = to.disk + "/" + to.path;
-  CO_TRY(Running::Claim claim, service.running.claim(request));
-  CO_TRY(const Resource source, co_await look_up(service, request, request.location));
-  if (!source.entry) co_return Failure(kNotFound);
-  Transfer transfer(service, request, source, *source.entry);
-  CO_TRY(const bool replaced, co_await transfer.run(to));
-  claim.reset();
-  if (!replaced) request.exchange.set_header("Location", href_of(to.disk_in_urls(), to.path, source.is_folder()));
+  CO_TRY(const bool overwrites, parse_overwrite(request.head.get("overwrite")));
+  bool is_folder = false;
+  CO_TRY(const bool replaced, co_await transfer_to(service, request, to, overwrites, is_folder));
+  if (!replaced) request.exchange.set_header("Location", href_of(to.disk_in_urls(), to.path, is_folder));
   co_return co_await request.respond_empty(replaced ? 204 : 201);
 }
 

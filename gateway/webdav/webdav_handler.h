@@ -18,12 +18,13 @@ class WebDavHandler final : public http::Route {
   using HostTest = std::function<bool(std::string_view host)>;
 
   // `names_bucket`: whether the host is an S3 bucket or website. `level_reached`: whether the cluster has disks.
-  WebDavHandler(Service service, WebDavMetrics& metrics, HostTest names_bucket, std::function<bool()> level_reached)
+  WebDavHandler(Service service, Authenticator& authenticator, WebDavMetrics& metrics, HostTest names_bucket,
+                std::function<bool()> level_reached)
       : service_(service),
         metrics_(metrics),
         names_bucket_(std::move(names_bucket)),
         level_reached_(std::move(level_reached)),
-        authenticator_(service.layer) {}
+        authenticator_(authenticator) {}
 
   Match match(const http::RequestHead& head) const override;
   task<void> handle(http::Exchange& connection) override;
@@ -35,7 +36,7 @@ class WebDavHandler final : public http::Route {
   WebDavMetrics& metrics_;
   const HostTest names_bucket_;
   const std::function<bool()> level_reached_;
-  Authenticator authenticator_;
+  Authenticator& authenticator_;
 };
 
 }  // namespace gabion::gateway::webdav

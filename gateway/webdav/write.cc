@@ -36,7 +36,6 @@ Outcome<files::NewFile> describe_upload(const Request& request) {
   }
   files::NewFile file;
   file.path = request.location.path;
-  TRY(file.length, upload_length(head));
   if (const std::string* text = head.find("x-oc-mtime")) {
     const auto nanos = objects::parse_unix_time(*text);
     if (!nanos) return bad_request("X-OC-Mtime must be a number of seconds since 1970.");
@@ -46,8 +45,9 @@ Outcome<files::NewFile> describe_upload(const Request& request) {
 }
 
 std::string uploaded_type(const http::RequestHead& head, const Resource& target) {
-  // Office labels all its requests as text/xml.
-  const std::string_view label = head.get("user-agent").starts_with("Microsoft Office") ? "" : head.get("content-type");
+  // Office labels all its requests as text/xml. The label of another method is not about the file.
+  const bool is_labelled = head.method == "PUT" && !head.get("user-agent").starts_with("Microsoft Office");
+  const std::string_view label = is_labelled ? head.get("content-type") : "";
   return choose_media_type(target.at.path, label, target.entry ? content_type_of(target.entry->version()) : "");
 }
 
@@ -77,8 +77,9 @@ bool fills_placeholder(const Request& request, const Resource& target, const met
 Effect effect_of_put(const Resource& target) { return target.entry ? Effect::change : Effect::create; }
 
 // The file may have been locked while the body arrived, however short that was.
-task<Outcome<ByteView>> read_upload(const Service& service, Request& request, Resource& target, StatedDigests& digests) {
-  CO_TRY(const ByteView piece, co_await request.read_piece());
+task<Outcome<ByteView>> read_upload(const Service& service, Request& request, const objects::ByteSource& content,
+                                    Resource& target, StatedDigests& digests) {
+  CO_TRY(const ByteView piece, co_await content());
   digests.update(piece);
   if (piece.empty()) {
     CO_CHECK(digests.finish());
@@ -90,8 +91,10 @@ task<Outcome<ByteView>> read_upload(const Service& service, Request& request, Re
 
 }  // namespace
 
-task<Outcome<>> put(const Service& service, Request& request) {
+task<Outcome<bool>> write_file(const Service& service, Request& request, const objects::ByteSource& content,
+                               std::optional<std::uint64_t> length) {
   CO_TRY(files::NewFile file, describe_upload(request));
+  file.length = length;
   CO_TRY(Resource target, co_await look_up(service, request, request.location));
   const bool names_folder = target.entry ? target.is_folder() : request.head.path().ends_with('/');
   if (names_folder) co_return not_allowed(request, "PUT cannot write a folder.");
@@ -99,12 +102,13 @@ task<Outcome<>> put(const Service& service, Request& request) {
   metadata::Preconditions& conditions = file.options.conditions.emplace();
   CO_TRY(*conditions.mutable_if_parent(), co_await find_parent(service, target));
   CO_CHECK(co_await check_conditions(service, request, target));
+  if (target.entry && request.must_be_new) co_return Failure(s3::kPreconditionFailed, "A file of this name exists.");
   CO_CHECK(check_locks(request, target, effect_of_put(target)));
   // Locks are checked before the commit, and another client can save the file in between.
   conditions.set_if_sequence(target.entry ? target.entry->state().revision() : 0);
   if (target.entry) {
     set_stored_properties(file.options.attributes, stored_properties(target.entry->version()));
-  } else if (request.head.find("if-none-match")) {
+  } else if (request.must_be_new || request.head.find("if-none-match")) {
     conditions.set_if_none_match_any(true);
   }
   file.options.encryption = inherited_key(service, target);
@@ -112,7 +116,7 @@ task<Outcome<>> put(const Service& service, Request& request) {
   StatedDigests digests;
   for (const http::Header& header : request.head.headers) CO_CHECK(digests.read(header.name, header.value));
   CO_CHECK(co_await keep_unseen_edit(service, request, target));
-  objects::ByteSource source = [&] { return read_upload(service, request, target, digests); };
+  objects::ByteSource source = [&] { return read_upload(service, request, content, target, digests); };
   co_await bring_back(service, target, conditions);
   const bool must_be_new = conditions.if_none_match_any();
   const auto version = co_await files::store_file(service.layer, request, std::move(source), std::move(file));
@@ -128,8 +132,16 @@ task<Outcome<>> put(const Service& service, Request& request) {
     co_await service.layer.trees.erase_redundant_version(request, target.at.path, target.entry->version());
   }
   request.exchange.set_header("ETag", fmt::format("\"{}\"", objects::etag_text(*version)));
+  request.announce(*version);
   if (request.head.find("x-oc-mtime")) request.exchange.set_header("X-OC-Mtime", "accepted");
-  co_return co_await request.respond_empty(target.entry ? 204 : 201);
+  co_return target.entry.has_value();
+}
+
+task<Outcome<>> put(const Service& service, Request& request) {
+  CO_TRY(const auto length, upload_length(request.head));
+  const objects::ByteSource body = [&request] { return request.read_piece(); };
+  CO_TRY(const bool replaced, co_await write_file(service, request, body, length));
+  co_return co_await request.respond_empty(replaced ? 204 : 201);
 }
 
 task<Outcome<>> make_collection(const Service& service, Request& request) {
@@ -144,6 +156,7 @@ task<Outcome<>> make_collection(const Service& service, Request& request) {
   const std::string key = target.key_for(true);
   const auto made = co_await files::make_folder(service.layer, request, key, {}, std::move(parent));
   if (!made) co_return made.error().code == &objects::kNameTaken ? not_allowed(request, kExists) : made.error();
+  request.announce(*made);
   co_return co_await request.respond_empty(201);
 }
 

@@ -12,12 +12,9 @@
 namespace gabion::serve {
 namespace {
 
-gateway::disk::DiskHandler* add_disk_api(const ClientApis::Needs& needs, Services& services, gateway::http::Router& router) {
+gateway::disk::DiskHandler* add_disk_api(const ClientApis::Needs& needs, gateway::favorites::Store& favorites, Services& services,
+                                         gateway::http::Router& router) {
   Storage& storage = needs.storage;
-  auto& favorites = services.make<gateway::favorites::Store>(storage.metadata(), storage.data(), storage.clock(), storage.rng());
-  services.add(
-      Phase::front, needs.executor,
-      services.make<gateway::favorites::Sweeper>(favorites, storage.metadata(), storage.tenancy().directory(), storage.clock()));
   if (storage.config().disk_api != "on") return nullptr;
   gateway::disk::DiskHandler::Options options;
   options.auth.region = needs.objects.options().region;
@@ -52,9 +49,16 @@ Result<ClientApis> add_client_apis(const ClientApis::Needs& needs, Services& ser
   router.add(services.make<AccountRoute>(account_front, names_bucket));
   router.add(services.make<gateway::console::LinkAssets>(needs.bundle, names_bucket));
   needs.links.add_routes(router);
-  gateway::disk::DiskHandler* const disk = add_disk_api(needs, services, router);
-  if (config.disk_webdav == "on")
-    add_webdav({storage, objects.layer(), objects.locks(), objects.mover(), names_bucket}, services, router);
+  auto& favorites = services.make<gateway::favorites::Store>(storage.metadata(), storage.data(), storage.clock(), storage.rng());
+  services.add(
+      Phase::front, needs.executor,
+      services.make<gateway::favorites::Sweeper>(favorites, storage.metadata(), storage.tenancy().directory(), storage.clock()));
+  gateway::disk::DiskHandler* const disk = add_disk_api(needs, favorites, services, router);
+  if (config.disk_webdav == "on") {
+    add_webdav(
+        {storage, objects.layer(), objects.locks(), objects.mover(), needs.people, favorites, needs.links.links(), names_bucket},
+        services, router);
+  }
   if (config.swift_api == "on") TRY_OK(add_swift({storage, objects.layer(), names_bucket, needs.ready}, services, router));
   return ClientApis{&services.make<gateway::console::ContentFront>(router, needs.sessions, config.region, storage.clock()), disk};
 }

@@ -3,6 +3,8 @@
 #include <string>
 #include <utility>
 
+#include "gateway/nextcloud/handler.h"
+#include "gateway/nextcloud/user_tree.h"
 #include "gateway/usage/books.h"
 #include "gateway/webdav/set_aside.h"
 #include "gateway/webdav/share_names.h"
@@ -40,7 +42,13 @@ void add_webdav(const WebDavNeeds& needs, Services& services, gateway::http::Rou
   const webdav::Service service{needs.layer, needs.locks, services.make<webdav::Running>(), services.make<webdav::SetAside>(),
                                 needs.mover, share_names};
   const auto has_level = [&storage = needs.storage] { return storage.level() >= metadata::kLevelDisks; };
-  router.add(services.make<webdav::WebDavHandler>(service, metrics, needs.names_bucket, has_level));
+  auto& authenticator = services.make<webdav::Authenticator>(needs.layer);
+  router.add(services.make<webdav::WebDavHandler>(service, authenticator, metrics, needs.names_bucket, has_level));
+
+  auto& trees = services.make<gateway::nextcloud::UserTrees>(needs.layer, needs.storage.tenancy().directory());
+  const gateway::nextcloud::Service apps{needs.layer, service, trees, needs.accounts, needs.favorites, needs.links};
+  const auto has_stamps = [&storage = needs.storage] { return storage.level() >= metadata::kLevelFolderStamps; };
+  router.add(services.make<gateway::nextcloud::Handler>(apps, authenticator, metrics, needs.names_bucket, has_stamps));
 }
 
 }  // namespace gabion::serve

@@ -1,4 +1,4 @@
-// Assembles this gateway's WebDAV API. Everything it is given must outlive the services.
+// Assembles this gateway's WebDAV API and its dialect for Nextcloud's apps. Everything it is given must outlive the services.
 #pragma once
 
 #include <functional>
@@ -7,6 +7,7 @@
 
 #include "gateway/http/router.h"
 #include "gateway/moves/mover.h"
+#include "gateway/nextcloud/routes.h"
 #include "gateway/objects/layer.h"
 #include "gateway/webdav/locks.h"
 
@@ -23,6 +24,9 @@ struct WebDavNeeds {
   const gateway::objects::Layer& layer;
   gateway::webdav::Locks& locks;
   gateway::moves::Mover& mover;
+  const gateway::iam::api::Backend& accounts;
+  gateway::favorites::Store& favorites;
+  gateway::links::Links& links;
   std::function<bool(std::string_view host)> names_bucket;  // true if the host is an S3 bucket or website
 };
 void add_webdav(const WebDavNeeds& needs, Services& services, gateway::http::Router& router);

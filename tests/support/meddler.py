@@ -18,7 +18,7 @@ class Exchange(http.server.BaseHTTPRequestHandler):
         self.server.requests.append(f"{self.command} {self.target}")
         self.server.rule(self)
 
-    do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = serve
+    do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = do_PROPFIND = do_MKCOL = do_MOVE = serve
 
     def fetch(self):
         """The status, headers and body of the server's response."""

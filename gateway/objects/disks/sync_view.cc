@@ -33,7 +33,8 @@ void append_outline(std::string& out, const iam::PolicyPtr& policy) {
 // Describes the entries of one disk or share to one caller.
 class SyncDescriber {
  public:
-  SyncDescriber(const Backend& backend, const Call& call, const KnownBucket& disk) : backend_(backend), call_(call), disk_(disk) {}
+  SyncDescriber(const Backend& backend, const Call& call, const KnownBucket& disk)
+      : backend_(backend), call_(call), disk_(disk) {}
 
   SyncEntry describe(Entry entry) {
     SyncEntry out;

@@ -82,8 +82,12 @@ struct LockingGateway {
   moves::Mover mover{layer, world.metadata, world.data};
   ShareNames names{layer, directory};
   WebDavMetrics metrics;
-  WebDavHandler dav_handler{
-      {layer, locks, running, set_aside, mover, names}, metrics, [](std::string_view) { return false; }, [] { return true; }};
+  Authenticator authenticator{layer};
+  WebDavHandler dav_handler{{layer, locks, running, set_aside, mover, names},
+                            authenticator,
+                            metrics,
+                            [](std::string_view) { return false; },
+                            [] { return true; }};
   s3::S3Handler s3_handler{{}, layer, world.metrics, {[] { return true; }}};
 };
 
