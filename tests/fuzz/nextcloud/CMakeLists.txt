@@ -1,0 +1,1 @@
+gabion_fuzz(fuzz_nextcloud_parsers SOURCES fuzz_parsers.cc LINK gateway)
