@@ -5,6 +5,7 @@
 #include "common/encoding.h"
 #include "common/text.h"
 #include "gateway/disk/routes.h"
+#include "gateway/http/forwarded.h"
 #include "gateway/iam/names.h"
 #include "gateway/iam/provisioning.h"
 #include "gateway/iam_api/device_approvals.h"
@@ -103,7 +104,7 @@ task<Outcome<>> log_in_by_approval(const Service& service, Request& request, jso
   if (!grant) co_return account_failure(request, grant.error());
   if (*grant) co_return co_await issue_device_key(service, request, **grant);
 
-  const std::string origin = fmt::format("{}://{}", request.head.encrypted ? "https" : "http", request.head.get("host"));
+  const std::string origin = http::requested_origin(request.head);
   json::object out;
   out["url"] = fmt::format("{}#/device/{}/{}", service.accounts.console_url(origin), hex_encode(as_bytes(digest)),
                            percent_encode(device, Slash::encode));

@@ -1,5 +1,6 @@
 // The routes that manage share links and their rules, and the download of a folder as a zip.
 #include "gateway/links/links.h"
+#include "gateway/http/forwarded.h"
 
 #include <fmt/format.h>
 
@@ -31,10 +32,6 @@ Outcome<std::optional<WallMicros>> link_expiry(const json::object& body) {
   const auto time = parse_timestamp(trim(text));
   if (!time) return invalid(R"("expires" must be a time such as "2030-01-31T12:00:00Z", or null for never.)");
   return time;
-}
-
-std::string link_origin(const Request& request) {
-  return fmt::format("{}://{}", request.head.encrypted ? "https" : "http", request.head.get("host"));
 }
 
 Outcome<links::NewLink> parse_new_link(const json::object& body) {
@@ -154,7 +151,7 @@ task<Outcome<>> create_link(const Service& service, Request& request) {
     if (!reached && reached.error().code == Errc::conflict) co_return Failure(links::kUpgradeNeeded, reached.error().message);
     if (!reached) co_return objects::failure(request, reached.error());
   }
-  wanted.origin = link_origin(request);
+  wanted.origin = http::requested_origin(request.head);
   request.subject = wanted.node.path;
   CO_TRY(const links::CreatedLink created, co_await service.links.create(request, wanted));
   request.subject = created.link.path.value_or("");
@@ -167,7 +164,7 @@ task<Outcome<>> create_link(const Service& service, Request& request) {
 
 task<Outcome<>> get_link(const Service& service, Request& request) {
   CO_TRY(const std::string id, request.required("id"));
-  const std::string origin = link_origin(request);
+  const std::string origin = http::requested_origin(request.head);
   CO_TRY(const links::CreatedLink shown, co_await service.links.show(request, id, origin));
   request.subject = shown.link.path.value_or("");
   request.detail = shown.link.id;

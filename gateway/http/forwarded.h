@@ -33,6 +33,10 @@ bool has_forwarding_headers(const std::vector<Header>& headers);
 bool is_forwarded(const RequestHead& head);
 // Whether the client is on this machine. The clients of a proxy on this machine are not.
 bool is_local(const RequestHead& head);
+// "https://files.example.com", as the client has addressed the server.
+inline std::string requested_origin(const RequestHead& head) {
+  return std::string(head.encrypted ? "https://" : "http://").append(head.get("host"));
+}
 
 // `proxy` is the trusted sender of the request; it supplies whatever the headers do not state. invalid: a trusted proxy reported
 // something that is not an IP address. conflict: the two kinds of headers disagree.

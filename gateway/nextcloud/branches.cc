@@ -17,16 +17,11 @@ task<Outcome<Place>> place_by_id(const Service& service, const Request& request,
   for (const Mount& mount : tree.mounts) disks.push_back(mount.disk);
   std::ranges::stable_sort(disks, std::greater(), [](const DiskPtr& disk) { return std::pair(disk->role, !disk->share); });
   const objects::SyncView view(service.layer);
-  Place place;
   for (const DiskPtr& disk : disks) {
     CO_TRY(auto path, co_await view.path_by_id(request, *disk, id_start));
-    if (!path) continue;
-    place.disk = disk;
-    place.location.disk = disk->name;
-    place.location.path = *std::move(path);
-    break;
+    if (path) co_return place_in(disk, *std::move(path));
   }
-  co_return place;
+  co_return Place();
 }
 
 task<Outcome<Located>> open_place(const Service& service, Request& request, Place place) {
@@ -66,9 +61,7 @@ task<Outcome<std::vector<Branch>>> list_branches(const Service& service, const R
 }
 
 task<Outcome<>> open_branch(const Service& service, Request& request, const Branch& branch) {
-  Place root;
-  root.disk = branch.disk;
-  root.location.disk = branch.disk->name;
+  const Place root = place_in(branch.disk, {});
   co_return co_await service.trees.open(request, root);
 }
 

@@ -1,6 +1,7 @@
 // The routes of the sharing API, which has the caller's own links that work. As in the disk API, a shared folder has none, and a
 // device can show the URL of a link, or change it, only if it has made it.
 #include "gateway/links/links.h"
+#include "gateway/http/forwarded.h"
 
 #include <fmt/format.h>
 
@@ -21,10 +22,6 @@ namespace {
 task<Outcome<Parameters>> read_share_fields(Request& request) {
   CO_TRY(const std::string body, co_await request.read_xml());
   co_return parse_parameters(request.head.query(), body);
-}
-
-std::string origin_of_links(const Request& request) {
-  return fmt::format("{}://{}", request.head.encrypted ? "https" : "http", request.head.get("host"));
 }
 
 json::object describe_share(const objects::Call& call, const Branch& branch, const links::CreatedLink& shown) {
@@ -81,7 +78,7 @@ task<Outcome<OwnShare>> open_share(const Service& service, Request& request) {
   if (!found) co_return Failure(links::kNoSuchLink);
   CO_CHECK(co_await open_branch(service, request, out.branch));
   request.destination = found->id;
-  CO_TRY(out.shown, co_await show_own_link(service, request, *found, origin_of_links(request)));
+  CO_TRY(out.shown, co_await show_own_link(service, request, *found, http::requested_origin(request.head)));
   request.location.path = out.shown.link.path.value_or("");
   co_return out;
 }
@@ -102,7 +99,7 @@ task<Outcome<>> list_shares(const Service& service, Request& request) {
       if (!entry) continue;
       const std::string path = branch.tree_path_of(entry->path());
       if (!is_whole && (of_children ? path.empty() || webdav::parent_of(path) != scope : path != scope)) continue;
-      const auto shown = co_await show_own_link(service, call, link, origin_of_links(request));
+      const auto shown = co_await show_own_link(service, call, link, http::requested_origin(request.head));
       if (!shown && shown.error().code->status >= 500) co_return shown.error();
       if (shown && !shown->link.death) shares.push_back(describe_share(call, branch, *shown));
     }
@@ -121,7 +118,7 @@ task<Outcome<>> create_share(const Service& service, Request& request) {
   // A forgotten path must not share the whole home.
   if (found.entry.path().empty()) co_return Failure(webdav::kForbidden, "Link to a whole disk in Gabion's web application.");
   wanted.node = objects::NodeRef::by_id(found.entry.state().node());
-  wanted.origin = origin_of_links(request);
+  wanted.origin = http::requested_origin(request.head);
   CO_TRY(const links::CreatedLink created, co_await service.links.create(request, wanted));
   request.destination = created.link.id;
   co_return co_await respond_ocs(request, describe_share(request, branch_of(found.disk, path), created));

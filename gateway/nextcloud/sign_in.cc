@@ -6,6 +6,7 @@
 
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
+#include "gateway/http/forwarded.h"
 #include "gateway/iam_api/app_requests.h"
 #include "gateway/iam_api/device_approvals.h"
 #include "gateway/nextcloud/ocs.h"
@@ -16,10 +17,6 @@ namespace gabion::gateway::nextcloud {
 namespace {
 
 constexpr std::size_t kSignInTokenBytes = 32, kAppNameBytesMax = 64;
-
-std::string sign_in_origin(const http::RequestHead& head) {
-  return fmt::format("{}://{}", head.encrypted ? "https" : "http", head.get("host"));
-}
 
 // "Nextcloud (Android)" for "Mozilla/5.0 (Android) Nextcloud-android/3.33.0". Older desktop apps send a readable name.
 std::string app_name(std::string_view agent) {
@@ -54,7 +51,7 @@ task<Outcome<>> begin_sign_in(const Service& service, Request& request) {
   if (!webdav::protects_secrets(head)) co_return Failure(webdav::kNeedsTls);
   std::array<std::byte, kSignInTokenBytes> random{};
   service.accounts.rng.fill(random);
-  const std::string token = hex_encode(random), origin = sign_in_origin(head);
+  const std::string token = hex_encode(random), origin = http::requested_origin(head);
   const iam::api::AppRequest asking{sha256(as_bytes(token)), app_name(head.get("user-agent")), iam::api::client_address(head)};
   json::object out;
   out["login"] = fmt::format("{}#/app/{}", service.accounts.console_url(origin), seal_app_request(service.accounts, asking));
@@ -80,7 +77,7 @@ task<Outcome<>> poll_sign_in(const Service& service, Request& request) {
   if (!key) co_return sign_in_failure(request, key.error());
   request.destination = key->id;
   json::object out;
-  out["server"] = sign_in_origin(request.head).append(kPrefix);
+  out["server"] = http::requested_origin(request.head).append(kPrefix);
   out["loginName"] = grant.user->id;
   out["appPassword"] = app_password(key->id, key->secret);
   co_return co_await respond_json(request, 200, std::move(out));

@@ -67,11 +67,7 @@ task<Outcome<Place>> choose_staging(const Service& service, const Request& reque
   if (disks.empty() || (!disks.front()->is_home && (destination || disks.size() > 1))) {
     co_return Failure(webdav::kForbidden, "You have no home disk for the chunks of this upload. Use a newer app, or no chunks.");
   }
-  Place place;
-  place.disk = disks.front();
-  place.location.disk = place.disk->name;
-  place.location.path = kUnplacedUpload;
-  co_return place;
+  co_return place_in(disks.front(), std::string(kUnplacedUpload));
 }
 
 }  // namespace

@@ -35,10 +35,7 @@ task<Outcome<StagedUpload>> open_staged(const Service& service, Request& request
   CO_TRY(const auto destination, co_await upload_destination(service, request));
   CO_TRY(auto staged, co_await find_staged(service, request, destination));
   if (!staged || (destination && !staged->suits(*destination))) co_return Failure(kNoChunkedUpload);
-  Place place;
-  place.disk = staged->disk;
-  place.location.disk = staged->disk->name;
-  place.location.path = staged->upload.key();
+  const Place place = place_in(staged->disk, staged->upload.key());
   CO_CHECK(co_await service.trees.open(request, place));
   co_return *std::move(staged);
 }

@@ -36,14 +36,6 @@ Mount plan_mount(const iam::TenantView* tenant, DiskPtr disk) {
   return mount;
 }
 
-Place place_in(DiskPtr disk, std::string path) {
-  Place place;
-  if (disk) place.location.disk = disk->name;
-  place.location.path = std::move(path);
-  place.disk = std::move(disk);
-  return place;
-}
-
 // `below` is what follows the mount's name in a path.
 Place place_in_mount(const Mount& mount, std::string_view below) {
   const std::string path = mount.disk->top.entry.path() + std::string(below);
@@ -53,6 +45,14 @@ Place place_in_mount(const Mount& mount, std::string_view below) {
 }
 
 }  // namespace
+
+Place place_in(DiskPtr disk, std::string path) {
+  Place place;
+  if (disk) place.location.disk = disk->name;
+  place.location.path = std::move(path);
+  place.disk = std::move(disk);
+  return place;
+}
 
 std::string Mount::name_at(std::size_t attempt) const {
   if (has_namesake) ++attempt;
@@ -66,28 +66,32 @@ std::string UserTree::root_tag(std::string_view home_tag) const {
   std::string text = fingerprint().append(home_tag);
   for (const Mount& mount : mounts) {
     const objects::SyncEntry& top = mount.disk->top;
-    text += fmt::format("/{}/{}/{}/{}{}", mount.name_at(0), mount.label, top.tag, top.may_read, top.may_write);
+    text += fmt::format("/{}/{}/{}/{}{}{}", mount.name_at(0), mount.label, top.tag, top.may_read, top.may_write,
+                        mount.disk->is_closed);
   }
   return short_digest(text);
 }
 
 std::string UserTree::fingerprint() const {
-  std::string losses = home ? home->losses : std::string();
-  for (const Mount& mount : mounts) losses = std::max(losses, mount.disk->losses);
-  return short_digest(home ? home->history + losses : losses);
+  WallMicros restored = home ? home->restored : 0;
+  std::string skipped = home ? home->skipped : std::string();
+  for (const Mount& mount : mounts) {
+    restored = std::max(restored, mount.disk->restored);
+    skipped = std::max(skipped, mount.disk->skipped);
+  }
+  return short_digest(fmt::format("{}/{}/{}", home ? home->history : std::string(), restored, skipped));
 }
 
 task<Outcome<TreePtr>> UserTrees::read(const objects::Call& call) {
-  // In a call of its own: the request must be admitted under the limits of the disk that it opens.
+  // In a call of its own, as the request must be admitted under the limits of the disk that it opens. Only that is recorded.
   objects::InnerCall listing(layer_, call, objects::Step("ListDisks", "GET", {}));
   const objects::SyncView view(layer_);
-  auto disks = co_await view.disks(listing);
-  co_await listing.finish(disks ? Outcome<>() : Outcome<>(disks.error()));
-  if (!disks) co_return disks.error();
+  CO_TRY(auto disks, co_await view.disks(listing));
   const iam::TenantPtr tenant = directory_.tenant(call.identity->tenant);
   const auto tree = std::make_shared<UserTree>();
-  std::map<std::string, int> titles;
-  for (objects::SyncDisk& each : *disks) {
+  // The phone apps upload to these folders by default. Private photos must not reach a team disk or share of that title.
+  std::map<std::string, int> titles{{"photos", 1}, {"instantupload", 1}};
+  for (objects::SyncDisk& each : disks) {
     auto disk = std::make_shared<const objects::SyncDisk>(std::move(each));
     if (disk->is_home && !tree->home) {
       tree->home = std::move(disk);

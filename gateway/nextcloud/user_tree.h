@@ -25,7 +25,7 @@ struct Mount {
 
   DiskPtr disk;
   std::string stem, extension, label;
-  bool has_namesake = false;  // another mount has the same title, whatever the case
+  bool has_namesake = false;  // its title is reserved, or is that of another mount, whatever the case
 };
 
 // As it was read at one moment.
@@ -48,6 +48,8 @@ struct Place {
   webdav::Location location;
   bool is_mount = false;  // it is the entry in the root for the disk or share
 };
+
+Place place_in(DiskPtr disk, std::string path);
 
 // Remembers each caller's tree for some seconds, as reading it costs more than most requests do. It authorizes nothing.
 // Thread-safe. All that it is given must outlive it, and references must outlive the tasks.

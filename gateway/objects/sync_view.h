@@ -24,17 +24,20 @@ struct SyncEntry {
 struct SyncDisk : VisibleDisk {
   SyncDisk() = default;
 
-  SyncEntry top;  // its root, or the file that is shared
+  SyncEntry top;           // its root, or the file that is shared
+  bool is_closed = false;  // a restore is changing it
   // These change when the server has lost changes that a client may have seen, but not when somebody has undone them.
-  std::string history;  // it is also another for each disk
-  std::string losses;   // the same for all disks that never lost any, and greater after a loss
+  std::string history;      // it is also another for each disk
+  WallMicros restored = 0;  // when a restore with lost changes began; 0: never
+  std::string skipped;      // greater after each loss of the end of its group's log; empty: none
 };
 
 class SyncView {
  public:
   explicit SyncView(const Layer& layer) : backend_(*layer.backend_) {}
 
-  // As Disks::sign_in(), without the homes of others unless the caller is a member. kRestoreInProgress if any is closed.
+  // As Disks::sign_in(), without the homes of others unless the caller is a member. It fails if the caller may not list
+  // its own home, or while a restore may hide a share or has yet to tell what was lost.
   task<Outcome<std::vector<SyncDisk>>> disks(Call& call) const;
   // Whether the root of the caller's own home has a file or folder of this name.
   task<Outcome<bool>> home_has(const Call& call, const SyncDisk& home, std::string name) const;

@@ -14,7 +14,7 @@ namespace gabion::gateway::webdav {
 namespace {
 
 constexpr Duration kShareNamesAgeMax = std::chrono::seconds(10);
-constexpr std::size_t kListedOwnerBytesMax = 80;
+constexpr std::size_t kListedTitleBytesMax = 160, kListedOwnerBytesMax = 80;
 
 std::string listed_share_name(const iam::TenantView* tenant, const objects::VisibleDisk& share) {
   return fmt::format("{} ({})", name_part(share.title, kListedTitleBytesMax), share_label(tenant, share));

@@ -17,8 +17,6 @@ class TenantView;
 
 namespace gabion::gateway::webdav {
 
-inline constexpr std::size_t kListedTitleBytesMax = 160;
-
 // At most `most` bytes of whole characters, which Windows accepts in a name.
 std::string name_part(std::string_view text, std::size_t most);
 // "OWNER, LABEL", which never passes to another share. `tenant` may be nullptr.

@@ -36,10 +36,10 @@ task<Outcome<>> add_shares(const Backend& backend, const Call& call, const Known
                            TenantDisks& out) {
   for (const Share& share : disk.members->shares()) {
     if (out.visible.size() >= most || share_membership(share, *call.identity).role == ROLE_NONE) continue;
-    out.has_closed_share |= !check_open(disk);
     KnownBucket view = disk;
     CO_TRY(view.share,
            answered(call, co_await locate_share(backend, call, disk.record, share_name(disk.record, share), share.node())));
+    out.may_lack_share |= !view.share && !check_open(disk);
     if (view.share && role_in(backend, call, view) != ROLE_NONE) out.visible.push_back(std::move(view));
   }
   co_return Outcome<>();

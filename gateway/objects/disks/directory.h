@@ -9,8 +9,8 @@ namespace gabion::gateway::objects {
 
 struct TenantDisks {
   std::vector<KnownBucket> visible;
-  bool has_home = false;          // also one that the caller may not list
-  bool has_closed_share = false;  // its disk is being restored, so `visible` may lack it
+  bool has_home = false;        // also one that the caller may not list
+  bool may_lack_share = false;  // one was not found in a disk that is being restored
 };
 
 // Admits the call, and gives a user a home disk if it has none and may have one.

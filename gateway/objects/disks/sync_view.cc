@@ -76,17 +76,16 @@ class SyncDescriber {
 void describe_history(const Call& call, const KnownBucket& disk, std::string cluster, SyncDisk& out) {
   const DiskRestore& restore = disk.restore ? *disk.restore : DiskRestore::default_instance();
   std::string key = cursor_key(call.version_ids, disk.record.id(), restore);
-  WallMicros restored = restore.started_us();
-  const std::string skipped = cluster.substr(std::min(cluster.size(), ClusterId().raw().size()));
-  cluster.resize(cluster.size() - skipped.size());
+  out.restored = restore.former().empty() ? 0 : restore.started_us();  // a copy under another name has lost nothing
+  out.skipped = cluster.substr(std::min(cluster.size(), ClusterId().raw().size()));
+  cluster.resize(cluster.size() - out.skipped.size());
   for (const FormerDisk& former : restore.former()) {
     if (!former.leaves_out() || !former.complete()) break;
     key = former.cursor_key();
     cluster = former.cluster();
-    restored = former.started_us();
+    out.restored = &former == &*restore.former().rbegin() ? 0 : former.started_us();
   }
-  out.history = cluster + key;
-  out.losses = fmt::format("{:020}{}", restored, skipped);
+  out.history = cluster + key + out.skipped;
 }
 
 metadata::TreeRequest stamped_find(const KnownBucket& disk) {
@@ -110,18 +109,29 @@ Entry seen_in_share(const SharePlace& share, Entry top) {
 
 task<Outcome<std::vector<SyncDisk>>> SyncView::disks(Call& call) const {
   CO_TRY(const TenantDisks found, co_await find_disks_with_home(backend_, call));
-  if (found.has_closed_share) co_return Failure(kRestoreInProgress);
+  if (found.may_lack_share) co_return Failure(kRestoreInProgress);
   std::vector<VisibleDisk> described = describe_disks(backend_, call, found);
+  if (found.has_home && std::ranges::none_of(described, &VisibleDisk::is_home)) {
+    co_return Failure(s3::kAccessDenied, "A policy keeps you from listing your home disk.");
+  }
   std::vector<SyncDisk> out;
   for (std::size_t i = 0; i < described.size(); ++i) {
     const KnownBucket& known = found.visible[i];
     if (!known.record.home_of().empty() && !described[i].is_member) continue;
-    CO_CHECK(check_open(known));
+    // A client brings back lost changes only in the sync in which it learns of the loss, so that must see every disk.
+    const bool is_closed = !check_open(known);
+    if (is_closed && !known.restore->former().empty() && !known.restore->has_opened_sequence()) {
+      co_return Failure(kRestoreInProgress);
+    }
     auto page = co_await backend_.metadata.tree(call.context, stamped_find(known));
-    if (!page && page.error().code == Errc::not_found && known.share) continue;  // it was deleted a moment ago
+    if (!page && page.error().code == Errc::not_found && known.share) {
+      CO_CHECK(check_open(known));
+      continue;  // it was deleted a moment ago
+    }
     if (!page) co_return failure(call, page.error());
     SyncDisk& disk = out.emplace_back();
     static_cast<VisibleDisk&>(disk) = std::move(described[i]);
+    disk.is_closed = is_closed;
     describe_history(call, known, page->cluster(), disk);
     disk.top = SyncDescriber(backend_, call, known)
                    .describe(known.share ? seen_in_share(*known.share, page->subject()) : page->subject());

@@ -148,6 +148,8 @@ def mounts(tenant, disk):
     check_equal(app.propfind("R&D_ 研发").status, 404, "a former title")
     check_equal(clashing[""]["oc:data-fingerprint"], root[""]["oc:data-fingerprint"], "the fingerprint")
     check(clashing[""]["d:getetag"] != root[""]["d:getetag"], "the root has its old ETag")
+    disk.must("PUT", "settings", {"title": "Photos"})
+    check("Photos (mounts)/" in app.list(), "a team disk has the name of the phones' upload folder")
 
 
 def refusals(tenant, disk):
@@ -164,6 +166,10 @@ def refusals(tenant, disk):
     check_equal(app.request("DELETE", "refusals/open/a").status, 423, "the deletion of a locked file")
     check_equal(app.request("PUT", "refusals/f-chunking-1-2-0", {"oc-chunked": "1"}, b"x").status, 400, "the oldest chunks")
     check_equal(App(app.s3, app.user, password=app.password + "x").propfind().status, 401, "a wrong password")
+
+    set_policy(tenant, disk.name, deny("s3:ListBucket", "home-*"))
+    check_equal(app.propfind().status, 403, "the root without the home")
+    set_policy(tenant, disk.name, deny("s3:PutObject", "none/*"))
 
     tenant.admin("quota", "set", "--bucket", disk.name, "--bytes", "1000")
     quota = ("d:quota-used-bytes", "d:quota-available-bytes")
