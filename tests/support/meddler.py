@@ -2,6 +2,7 @@
 
 import http.client
 import http.server
+import socket
 import threading
 import urllib.parse
 
@@ -13,6 +14,7 @@ class Exchange(http.server.BaseHTTPRequestHandler):
     disable_nagle_algorithm = True
 
     def serve(self):
+        self.connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_QUICKACK, 1)  # Qt 5 holds a body until the head is acknowledged
         self.target = urllib.parse.urlsplit(self.path)._replace(scheme="", netloc="").geturl()
         self.body = self.rfile.read(int(self.headers.get("content-length", 0)))
         self.server.requests.append(f"{self.command} {self.target}")
