@@ -26,7 +26,7 @@ std::string seal_app_request(const Backend& backend, const AppRequest& request) 
 }
 
 Result<AppRequest> open_app_request(const Backend& backend, std::string_view sealed) {
-  const Error unusable(Errc::invalid, "This link has expired or is incomplete. Start again in the app.");
+  Error unusable(Errc::invalid, "This link has expired or is incomplete. Start again in the app.");
   const auto plain = backend.directory.secrets().open(hex_decode(sealed).value_or(""), kAppRequestPurpose);
   if (!plain) return unusable;
   const std::size_t app = plain->find('\n') + 1, rest = plain->find('\n', app) + 1;

@@ -1,6 +1,10 @@
 #include "gateway/nextcloud/handler.h"
 
+#include <algorithm>
+
 #include "common/log.h"
+#include "gateway/iam/directory.h"
+#include "gateway/iam_api/call.h"
 
 namespace gabion::gateway::nextcloud {
 namespace {
@@ -26,13 +30,17 @@ Outcome<> find_app_route(Request& request) {
   return Failure(kNoSuchRoute);
 }
 
-// An app uses its password at once, perhaps on a node that has not yet learned of it, and signs out after a 401.
-task<Outcome<>> await_new_key(const objects::Layer& layer, const Request& request) {
+// An app signs out after a 401. It uses its password at once, perhaps on a node that has not yet learned of it, and it keeps
+// calling a new server that is about to be recovered from a backup.
+task<Outcome<>> await_key(const Service& service, const Request& request) {
+  const objects::Layer& layer = service.layer;
   const auto sent = request.credentials();
   if (!sent || layer.credentials().find_even_if_suspended(sent->user, {})) co_return Outcome<>();
   const auto caught_up = co_await layer.credentials().catch_up(request.context);
   if (!caught_up) co_return Failure(s3::kServiceUnavailable, "Account data is temporarily unavailable. Please try again.");
-  co_return Outcome<>();
+  const auto has_users = [](const iam::TenantPtr& tenant) { return !tenant->data().users.all().empty(); };
+  if (std::ranges::any_of(service.accounts.directory.tenants(), has_users)) co_return Outcome<>();
+  co_return Failure(s3::kServiceUnavailable, "This server has no users yet.");
 }
 
 }  // namespace
@@ -49,7 +57,7 @@ task<Outcome<>> Handler::serve(Request& request) {
   request.method = webdav::find_method(request.head.method);
   if (!level_reached_()) co_return Failure(kAppsNeedUpgrade);
   if (request.route->access == nextcloud::Route::Access::user) {
-    CO_CHECK(co_await await_new_key(service_.layer, request));
+    CO_CHECK(co_await await_key(service_, request));
     CO_CHECK(co_await authenticator_.identify(request));
   }
   CO_CHECK(request.refuse_s3_protection_headers());

@@ -4,6 +4,8 @@
 #include <set>
 #include <utility>
 
+#include "gateway/http/forwarded.h"
+#include "gateway/iam_api/call.h"
 #include "gateway/nextcloud/details.h"
 #include "gateway/nextcloud/multistatus.h"
 #include "gateway/nextcloud/user_tree.h"
@@ -11,7 +13,7 @@
 namespace gabion::gateway::nextcloud {
 namespace {
 
-constexpr std::string_view kFingerprint = "oc:data-fingerprint";
+constexpr std::string_view kFingerprint = "oc:data-fingerprint", kPrivateLink = "oc:privatelink";
 constexpr std::string_view kQuotaUsed = "d:quota-used-bytes", kQuotaAvailable = "d:quota-available-bytes";
 constexpr std::string_view kUnlimited = "-3";
 
@@ -80,6 +82,10 @@ class Listing {
     if (path_.empty()) item.tag = tree_->root_tag(item.tag);
     Properties properties = details_.describe(disk, item, path_.substr(path_.rfind('/') + 1));
     properties.emplace_back(kFingerprint, tree_->fingerprint());
+    if (response_.is_named(kPrivateLink)) {
+      const std::string console = service_.accounts.console_url(http::requested_origin(request_.head));
+      properties.emplace_back(kPrivateLink, webdav::xml_text(console + web_address(disk, item.entry)));
+    }
     if (space_) {
       properties.emplace_back(kQuotaUsed, std::to_string(space_->used));
       properties.emplace_back(kQuotaAvailable, space_->available ? std::to_string(*space_->available) : std::string(kUnlimited));

@@ -23,9 +23,10 @@ bool is_mount_of(const objects::SyncDisk& disk, const objects::SyncEntry& item) 
 }
 
 // A mount can always be deleted, renamed and moved, in one request that changes nothing. If that were forbidden, the desktop
-// app would do it to each file in the mount instead. Its newer versions would also do so for the letter M.
+// app would do it to each file in the mount instead. Its newer versions would also do so for the letter M. Only the mount itself
+// has the letter S, for which the app offers "Leave this share", and then deletes the file or folder.
 std::string permissions_of(const objects::SyncDisk& disk, const objects::SyncEntry& item) {
-  std::string out = disk.is_home ? "" : "S";
+  std::string out = is_mount_of(disk, item) ? "S" : "";
   if (item.may_read) out += "G";
   if (item.may_delete || is_mount_of(disk, item)) out += "DNV";
   if (item.may_write) out += item.entry.state().is_folder() ? "CK" : "W";
@@ -66,6 +67,16 @@ WallMicros shown_time(const objects::SyncDisk& disk, const metadata::Version& ve
     if (time >= kEarliest) return time;
   }
   return std::max<WallMicros>(disk.record.created_us(), kEarliest);
+}
+
+std::string web_address(const objects::SyncDisk& disk, const objects::Entry& entry) {
+  const metadata::NodeState& state = entry.state();
+  std::string out =
+      disk.is_home ? "#/files?disk=" + disk.name : fmt::format("#/{}/{}?", disk.share ? "shared" : "disks", disk.name);
+  const std::string& folder = state.is_folder() ? state.node() : state.parent();
+  if (!folder.empty()) out += "&folder=" + objects::node_text(folder);
+  if (!state.is_folder()) out += "&preview=" + objects::node_text(state.node());
+  return out;
 }
 
 Properties properties_of(const objects::SyncDisk& disk, const objects::SyncEntry& item, std::string_view name) {

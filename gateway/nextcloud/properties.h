@@ -25,6 +25,8 @@ std::string stable_id(const objects::SyncDisk& disk, std::string_view node);
 std::string checksum_of(const metadata::Version& version);
 // Of the modification. The desktop app refuses a file whose time is not after 1970.
 WallMicros shown_time(const objects::SyncDisk& disk, const metadata::Version& version);
+// What follows the web application's URL to show the file or folder there. See web/src/files/address.ts.
+std::string web_address(const objects::SyncDisk& disk, const objects::Entry& entry);
 
 // `name` is the one in the user's tree.
 Properties properties_of(const objects::SyncDisk& disk, const objects::SyncEntry& item, std::string_view name);

@@ -20,6 +20,8 @@ constexpr Route kAppRoutes[] = {
     {open, "GET", "status.php", "GetStatus", RequestKind::free, show_status},
     {open, "", "204", "CheckConnectivity", RequestKind::free, show_connectivity},
     {open, "GET", "ocs/cloud/capabilities", "GetCapabilities", RequestKind::free, show_capabilities},
+    {open, "GET", "", "OpenWebApplication", RequestKind::free, open_web_application},
+    {open, "GET", "f/*", "OpenWebApplication", RequestKind::free, open_web_application},
     {open, "POST", "login/v2", "BeginSignIn", RequestKind::free, begin_sign_in},
     {open, "POST", "login/v2/poll", "PollSignIn", RequestKind::free, poll_sign_in},
     {user, "DELETE", "ocs/core/apppassword", "DeleteDevice", RequestKind::free, revoke_app_password},

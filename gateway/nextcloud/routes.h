@@ -64,6 +64,7 @@ task<Outcome<>> show_connectivity(const Service& service, Request& request);
 task<Outcome<>> show_capabilities(const Service& service, Request& request);
 
 // sign_in.cc
+task<Outcome<>> open_web_application(const Service& service, Request& request);
 task<Outcome<>> begin_sign_in(const Service& service, Request& request);
 task<Outcome<>> poll_sign_in(const Service& service, Request& request);
 task<Outcome<>> revoke_app_password(const Service& service, Request& request);

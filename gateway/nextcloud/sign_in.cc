@@ -59,6 +59,14 @@ task<Outcome<>> begin_sign_in(const Service& service, Request& request) {
   co_return co_await respond_json(request, 200, std::move(out));
 }
 
+task<Outcome<>> open_web_application(const Service& service, Request& request) {
+  // The desktop app probes this address, and must not take the web application for a proxy's sign-in page.
+  if (is_nextcloud_app(request.head.get("user-agent"))) return request.respond_empty(404);
+  const std::string console = service.accounts.console_url(http::requested_origin(request.head));
+  request.exchange.set_header("Location", http::sanitize_header_value(console));
+  return request.respond_empty(302);
+}
+
 task<Outcome<>> poll_sign_in(const Service& service, Request& request) {
   const iam::api::Backend& accounts = service.accounts;
   if (!webdav::protects_secrets(request.head)) co_return Failure(webdav::kNeedsTls);

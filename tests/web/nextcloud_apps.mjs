@@ -36,6 +36,15 @@ async function approval() {
   assert.equal((await userAt(server, loginName, appPassword))["display-name"], "ann");
   await go(page, "/account");
   await page.getByText("Ann's phone").waitFor();
+
+  // "Open in browser" of the desktop app.
+  const headers = { Authorization: `Basic ${btoa(`${loginName}:${appPassword}`)}`, "X-NC-WebDAV-Auto-Mkcol": "1", Depth: "0" };
+  const file = `${server}/remote.php/webdav/letters/first.txt`;
+  assert.equal((await fetch(file, { method: "PUT", headers, body: "Dear reader" })).status, 201);
+  const body = '<propfind xmlns="DAV:"><prop><privatelink xmlns="http://owncloud.org/ns"/></prop></propfind>';
+  const listed = await (await fetch(file, { method: "PROPFIND", headers, body })).text();
+  await page.goto(listed.match(/<oc:privatelink>(.*?)</)[1].replaceAll("&amp;", "&"));
+  await page.getByText("Dear reader").waitFor();
 }
 
 async function somebodyElsesLink() {

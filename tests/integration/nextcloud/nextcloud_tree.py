@@ -107,6 +107,10 @@ def ids(tenant, disk):
     check_equal(app.entry("ids/moved/renamed"), first, "the file after two moves")
     succeeds(disk.s3.put(disk.name, "moved/renamed", b"second"))
     check_equal(app.entry("ids/moved/renamed")["oc:id"], first["oc:id"], "the id after an overwrite")
+    link = app.entry("ids/moved/renamed", ["oc:privatelink"])["oc:privatelink"]
+    console = app.send("GET", "/_nc/", {"user-agent": "Firefox"}).headers["location"]
+    nodes = [disk.entry(path)["id"] for path in ("moved", "moved/renamed")]
+    check_equal(link, f"{console}#/disks/ids?&folder={nodes[0]}&preview={nodes[1]}", "its address in the web application")
     disk.share("editor", user=disk.name, path="moved")
     everything = [each["oc:id"] for each in walk(app).values()]
     check_equal((len(everything), len(set(everything))), (6, 6), "the ids of a folder that is seen twice")
@@ -125,7 +129,7 @@ def mounts(tenant, disk):
     root = app.list()
     check_equal({path: rights(each) for path, each in root.items()},
                 {"": "GCK", "R&D_ 研发/": "SGDNVCK", "Plans/": "SGDNV", "notes.txt": "SGDNVW"}, "the root")
-    check_equal(rights(app.entry("Plans/b")), "SG", "the rights to a reader's file")
+    check_equal(rights(app.entry("Plans/b")), "G", "the rights to a reader's file")
     check_equal(app.request("PUT", "Plans/c", body=b"c").status, 403, "a reader's upload")
     succeeds(app.request("PUT", "notes.txt", {"if-match": root["notes.txt"]["d:getetag"]}, b"edited"))
     check_equal(other.read("notes.txt"), b"edited", "a shared file")
@@ -158,7 +162,7 @@ def refusals(tenant, disk):
     set_policy(tenant, disk.name, deny(["s3:PutObject", "s3:DeleteObject"], "refusals/fixed/*"),
                deny("s3:ListBucket", disk.name, Condition={"StringLike": {"s3:prefix": "secret/*"}}))
     check_equal({path: rights(each) for path, each in app.list("refusals/").items()},
-                {"refusals/": "SGDNVCK", "refusals/open/": "SGDNVCK", "refusals/secret/": "SGDNVCK", "refusals/fixed/": "SG"},
+                {"refusals/": "SGDNVCK", "refusals/open/": "GDNVCK", "refusals/secret/": "GDNVCK", "refusals/fixed/": "G"},
                 "a listing with folders that policies protect")
     check_equal([app.propfind(f"refusals/{name}").status for name in ("secret", "gone")], [403, 404], "two subfolders")
     check_equal(app.request("DELETE", "refusals/fixed/c").status, 403, "a denied deletion")
@@ -259,6 +263,8 @@ def homeless(tenant, disk):
 
 def body(directory):
     with Server(directory, drives=1, arguments=["--lifecycle-day", "1", "--lifecycle-interval", "1"]) as server:
+        early = App(server.s3(), "ann", password="gabion-app-KEY-secret").propfind()
+        check_equal(early.status, 503, "an app at a server that has yet to be recovered")
         run_cases(Tenant(server, "acme"), [tags, expiry, ids, mounts, refusals, namesakes, durable, renames, homeless])
 
 
