@@ -6,6 +6,7 @@
 
 #include "common/log.h"
 #include "common/text.h"
+#include "gateway/aws/authenticate.h"
 #include "gateway/objects/creator.h"
 #include "gateway/swift/account/account_settings.h"
 #include "gateway/swift/auth/authenticator.h"
