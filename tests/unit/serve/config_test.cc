@@ -153,7 +153,7 @@ TEST_CASE("what is wrong is refused with where it is and what to write instead")
   CHECK_THAT(problem("[audit]\nwebhook = \"siem.example\"\n"), ContainsSubstring("https://HOST:PORT"));
   CHECK_THAT(problem("[audit]\nsyslog = \"tls://siem.example\"\n"), ContainsSubstring("tls://HOST:PORT"));
   CHECK_THAT(problem("listen = \n"), ContainsSubstring(":1:"));
-  CHECK_THAT(problem("drives = [\"/d{1..3}\"]\n"), ContainsSubstring("/disk{1...4}"));
+  CHECK_THAT(problem("drives = [\"/d{1..3}\"]\n"), ContainsSubstring("/mnt/drive{1...4}"));
   CHECK_THAT(load("/nonexistent/node.toml", {}, environment(none)).error().message, ContainsSubstring("node.toml"));
 }
 
