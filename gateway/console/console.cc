@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "common/text.h"
+#include "gateway/aws/authenticate.h"
 #include "gateway/console/browser.h"
 #include "gateway/console/contact.h"
 #include "gateway/console/content.h"

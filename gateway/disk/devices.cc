@@ -4,6 +4,7 @@
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
 #include "common/text.h"
+#include "gateway/aws/authenticate.h"
 #include "gateway/disk/routes.h"
 #include "gateway/http/forwarded.h"
 #include "gateway/iam/names.h"
