@@ -3,7 +3,7 @@
 #   traefik --providers.file.filename=traefik-routes.yaml --entrypoints.websecure.address=:443 \
 #       --entrypoints.websecure.transport.respondingTimeouts.readTimeout=0 --entrypoints.websecure.http.sanitizePath=false
 #   gabion serve --listen 127.0.0.1:9000 --trusted-proxies 127.0.0.1 --proxy-headers x-forwarded \
-#       --web-url https://s3.example.com /disk{1...6}
+#       --web-url https://s3.example.com /mnt/drive{1...6}
 #
 # By default, Traefik ends an upload after 60 seconds, and rewrites keys that contain // or /./. Turn on no access log, which would
 # record the secrets of share links, and no `compress`. See docs/operate/tls.md#behind-a-reverse-proxy.

@@ -206,7 +206,7 @@ def cluster(home, terminal):
         wait_healthy(terminal)
         check_photos()
     failures.finish("Continue from the last metadata node", "Addresses have changed")
-    page.finish("Clocks", "Metadata ranges", "Try a cluster on one machine")
+    page.finish("Clocks", "Try a cluster on one machine")
 
 
 def keys_and_targets(home, terminal):
@@ -230,7 +230,7 @@ def keys_and_targets(home, terminal):
         places.follow("Unsafe targets")
         wait_healthy(terminal)
     production.finish()
-    keys.finish("Move the master key off the drives")  # first_server.py runs these
+    keys.finish("Move the master key off the drives")  # first_server.py runs the same commands from its page
     deletion.finish("Receipts", "Destroy the data in backups too", "Trim the Vault key")
     places.finish()
 
