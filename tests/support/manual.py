@@ -26,7 +26,7 @@ VARYING = [re.compile(pattern) for pattern in (
     r"\d{4}-\d\d-\d\d[T ][\d:.]+(Z|\+00:00)?",
     r"(?<![\w+-])(?=[\w+-]*[A-Z\d])[\w+-]{20,}=*|(?<![\w/])[\w+/]{40,}=*",  # keys and tokens
     r"\b(?=[a-f]*\d)[0-9a-f]{4,}\b|\b[a-f]{8,}\b",
-    r"\d[\d,.]*( ?([KMGTP]i?B|B|bytes?)\b|(ms|[smhd])\b)?",
+    r"\d+([,.]\d+)*( ?([KMGTP]i?B|B|bytes?)\b|(ms|[smhd])\b)?",
 )]
 
 
@@ -69,11 +69,13 @@ def on_screen(raw):
 
 
 class Terminal:
-    """One shell for all commands, so that variables and aliases last. It answers each question with y."""
+    """One shell for all commands, so that variables and aliases last. It answers each question with y, and types `password`
+    where it is asked for one."""
 
     END = re.compile(rb"<exit (\d+)>\r\n$")
 
-    def __init__(self, folder, environment):
+    def __init__(self, folder, environment, password=""):
+        self.password = password
         self.screen, device = pty.openpty()
         fcntl.ioctl(device, termios.TIOCSWINSZ, struct.pack("4H", 50, 120, 0, 0))
         commands, self.commands = os.pipe()
@@ -101,6 +103,8 @@ class Terminal:
             raw += os.read(self.screen, 65536)
             if raw.endswith(b"[y/N] "):
                 os.write(self.screen, b"y\n")
+            elif raw.endswith(b" password: "):
+                os.write(self.screen, self.password.encode() + b"\n")
         printed = on_screen(raw[:end.start()])
         check(end[1] == b"0", f"`{command}` ended with {end[1].decode()}: {printed}")
         return printed

@@ -12,6 +12,7 @@ from pathlib import Path
 
 from certificates import make_certificate
 from mail import SECRET, MailServer
+from manual import Page, Terminal
 from outcome import check, check_equal, need, run_test, say, skip, wait_until
 from pebble import Pebble
 from roots import REPOSITORY, output_of
@@ -40,8 +41,8 @@ MACHINE = """
 """
 
 
-def shell(script, directory, typed=""):
-    return subprocess.run(["bash", "-ec", script], cwd=directory, env=ENVIRONMENT, input=typed, text=True, timeout=300,
+def shell(script):
+    return subprocess.run(["bash", "-ec", script], cwd="/", env=ENVIRONMENT, stdin=subprocess.DEVNULL, text=True, timeout=300,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
 
 
@@ -89,19 +90,18 @@ def redirect_to(pebble, mail):
 
 
 def follow_page(directory, is_repeated):
-    page = (REPOSITORY / "docs/operate/first-server.md").read_text()
-    printed = ""
-    for block in re.findall(r"^```sh\n(.*?)^```", page, re.MULTILINE | re.DOTALL):
-        done = shell(block, directory, SECRET + "\n")
-        say(f"$ {block}{done.stdout}")
-        was_done = is_repeated and "move-master-key" in block
-        check(done.returncode in ((0, 1) if was_done else (0,)), f"this block ended with {done.returncode}: {block}")
-        printed += done.stdout
-    return printed
+    """The page shows the output of the first run."""
+    with Terminal(directory, ENVIRONMENT, SECRET) as terminal:
+        page = Page("operate/first-server.md", terminal)
+        values = {"(?s)(.*move-master-key.*)": r"\1 || [ $? = 1 ]"} if is_repeated else {}
+        printed = [page.follow(step.section, 1, values) for step in list(page.steps)]
+    if not is_repeated:
+        page.finish()
+    return "\n".join(printed)
 
 
 def findings():
-    report = json.loads(shell("gabion admin doctor --json 2>/dev/null", "/").stdout)
+    report = json.loads(shell("gabion admin doctor --json 2>/dev/null").stdout)
     return [each for each in report["items"] if each["state"] != "ok"]
 
 
@@ -128,7 +128,7 @@ def on_machine(directory):
         check("Test" in mail.next().subject, "no test message has arrived")
         saved = [path.read_text() for path in SECRETS]
         check(all(each.strip() in printed for each in saved), "the page does not show the final secrets")
-        key = Credentials(*(re.search(rf"(?im)^{name}\S*\s+(\S+)$", printed)[1] for name in ("accessKey", "secret")))
+        key = Credentials(*(re.search(rf"(?m)^{name} key +(\S+)$", printed)[1] for name in ("access", "secret")))
         s3 = S3(HOST, 443, key, tls=ssl.create_default_context(cafile=TRUSTED))
         files = {f"2027/{size}.jpg": os.urandom(size) for size in (100, 100_000, 10_000_000)}
         check(all(s3.put("photos", name, data).ok for name, data in files.items()), "an upload failed")
@@ -140,7 +140,7 @@ def on_machine(directory):
         check(s3.delete("photos", "2027/100000.jpg").ok, "the deletion failed")
         gabion(f"admin backup restore main --bucket photos --key 2027/100000.jpg --at {moment} --in-place --wait --yes")
 
-        check_equal(shell("systemctl restart gabion", "/").stdout, "", "the restart")
+        check_equal(shell("systemctl restart gabion").stdout, "", "the restart")
         s3.close()
         check_equal([name for name, data in files.items() if s3.get("photos", name).body != data], [], "files that differ")
         check_equal([path.read_text() for path in SECRETS], saved, "the secrets")

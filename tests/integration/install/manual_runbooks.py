@@ -152,7 +152,7 @@ def drives(home, terminal):
     def ids(state):
         return [each["id"] for each in admin(terminal, "drive ls")["items"] if each["state"] == state]
 
-    page, repair, section = Page("operate/drives.md", terminal), Page("operate/repair.md", terminal), "Replace a failed drive"
+    page, section = Page("operate/drives.md", terminal), "Replace a failed drive"
     with new_node(home, "node", 4) as node:
         store_photos()
         output_of("find", "/mnt/drive3", "-mindepth", "1", "-delete")
@@ -169,9 +169,25 @@ def drives(home, terminal):
         for section in ("Add a drive", "Remove a drive", "Move to a bigger drive", "Drives of different sizes"):
             page.follow(section)
             wait_healthy(terminal)
-        repair.follow("Run a scrub")
         check_photos()
     page.finish()
+
+
+def classes_and_repair(home, terminal):
+    classes, repair = Page("operate/storage-classes.md", terminal), Page("operate/repair.md", terminal)
+    with new_node(home, "node", 6):
+        create_tenant(terminal, "photos")
+        wait_healthy(terminal)
+        for section in ("The default class", "Define a class", "Compression and deduplication", "Reclaim space"):
+            classes.follow(section, values={"images": "photos"})
+        repair.follow("Run a scrub")
+        for number in (1, 2, 3):
+            with next(Path(f"/mnt/drive{number}/segments").iterdir()).open("r+b") as segment:
+                segment.seek(100_000)
+                segment.write(bytes(100))
+        terminal.run("gabion admin scrub start --wait || [ $? = 10 ]")
+        repair.follow("Lost objects")
+    classes.finish("Cold data on another S3 server", "Bring objects back", "When the remote fails")
     repair.finish()
 
 
@@ -205,7 +221,9 @@ def cluster(home, terminal):
         failures.follow("A node is permanently lost")
         wait_healthy(terminal)
         check_photos()
-    failures.finish("Continue from the last metadata node", "Addresses have changed")
+    survivor = " ".join(str(drive) for drive in sorted(nodes[3].directory.glob("mnt/drive*")))
+    failures.follow("Continue from the last metadata node", values={"--config /etc/gabion/gabion.toml": survivor})
+    failures.finish("Addresses have changed")
     page.finish("Clocks", "Try a cluster on one machine")
 
 
@@ -250,7 +268,7 @@ def buckets(home, terminal):
     page.finish()
 
 
-CASES = {case.__name__: case for case in (backup_and_restore, drives, cluster, keys_and_targets, buckets)}
+CASES = {case.__name__: case for case in (backup_and_restore, drives, classes_and_repair, cluster, keys_and_targets, buckets)}
 
 
 def on_machine(home, case):
