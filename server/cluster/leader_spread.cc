@@ -64,9 +64,12 @@ task<void> LeaderSpread::look() {
   std::optional<Handover> next;
   {
     const std::lock_guard lock(mutex_);
-    next = next_handover(options_.self, options_.groups(), leading_, leaving_, unfit);
+    std::set<NodeId> excluded = leaving_;
+    excluded.insert(failed_.begin(), failed_.end());
+    next = next_handover(options_.self, options_.groups(), leading_, excluded, unfit);
   }
   if (!next) {
+    failed_.clear();
     since_.reset();
     co_return;
   }
@@ -80,6 +83,7 @@ task<void> LeaderSpread::look() {
     LOG(info, "cluster", "transferred group leadership", field("group", next->group), field("node", to_string(next->to)),
         field("reason", unfit ? "this node has a bad link, or damaged or full metadata" : "that node leads fewer groups"));
   } else {
+    failed_.insert(next->to);
     LOG(debug, "cluster", "cannot transfer group leadership", field("group", next->group), field("error", done.error().message));
   }
 }

@@ -62,6 +62,7 @@ class LeaderSpread {
   StopFlag stopping_;
   std::atomic<bool> unfit_{false};
   std::optional<TimePoint> since_;  // it has been uneven. run() alone uses it
+  std::set<NodeId> failed_;         // a handover to these has failed, so the others come first. run() alone uses it
   std::mutex mutex_;
   std::map<NodeId, unsigned> leading_;
   std::set<NodeId> leaving_;

@@ -85,4 +85,28 @@ TEST_CASE("groups are handed over one by one until all lead about as many, and s
   for (auto& node : nodes) world.run(node->stop());
 }
 
+TEST_CASE("an unfit leader offers its group to each voter in turn, until one takes it") {
+  log::set_level(log::Level::error);
+  sim::SimWorld world(1);
+  std::uint32_t leader = 1;
+  std::vector<std::uint32_t> asked;
+  serve::LeaderSpreadOptions options;
+  options.self = NodeId{1};
+  options.groups = [&] { return led_by(NodeId{1}, {leader}); };
+  options.hand_over = [&](Context, Handover step) -> task<Result<void>> {
+    asked.push_back(static_cast<std::uint32_t>(step.to));
+    if (asked.size() < 4) co_return Error(Errc::unavailable, "no answer");
+    leader = asked.back();
+    co_return Result<void>();
+  };
+  options.clock = &world.clock();
+  serve::LeaderSpread spread(std::move(options));
+  spread.hear({{NodeId{2}, 0}, {NodeId{3}, 0}});
+  spread.set_unfit(true);
+  spread.start(world.executor());
+  world.run_for(seconds(10));
+  CHECK(asked == std::vector<std::uint32_t>{2, 3, 2, 3});
+  world.run(spread.stop());
+}
+
 }  // namespace gabion::test
