@@ -215,10 +215,19 @@ async function quotaEditsKeepOtherLimits() {
   await fill(page, { "Storage quota": "50" });
   await refused(page, "needs a unit");
   await fill(page, { "Storage quota": " 1.5GB", "Object quota": "" });
+  await refused(page, "you can lower it, but not raise or remove it");
+  await fill(page, { "Object quota": "4" });
   await submit(page);
   await shows(page, "of 1.4 GiB");
-  const { bytes, softBytes, objects, deduplicate } = (await limits()).find(({ name }) => name === "limited");
-  assert.deepEqual([bytes, softBytes, objects, deduplicate], [1.5e9, 1234567, undefined, true]);
+  const stored = async () => {
+    const { bytes, softBytes, objects, deduplicate } = (await limits()).find(({ name }) => name === "limited");
+    return [bytes, softBytes, objects, deduplicate];
+  };
+  assert.deepEqual(await stored(), [1.5e9, 1234567, 4, true]);
+  await press(page, "Edit");
+  await fill(page, { "Storage quota": "" });
+  await submit(page);
+  assert.deepEqual(await stored(), [undefined, 1234567, 4, true]);
 }
 
 async function unfinishedUploadsAreShownAndDiscarded() {
