@@ -167,8 +167,10 @@ class Walk:
         return given | {"CopySource": source, "RenameSource": "key"} | EXAMPLES.get(name, {})
 
     def counts(self):
+        # A request is counted after its response, but before the next one on its connection. The probe counts as `other`.
+        check(self.s3.send("GET", "/health/live", {"host": "127.0.0.1"}).ok, "the liveness probe")
         text = self.server.admin("/metrics")[2].decode()
-        return set(re.findall(r'^gabion_s3_requests_total\{operation="(\w+)"(.*)', text, re.M))
+        return set(re.findall(r'^gabion_s3_requests_total\{operation="(?!other")(\w+)"(.*)', text, re.M))
 
     def is_served(self, name):
         given, before = self.prepared(name), self.counts()

@@ -69,6 +69,7 @@ def body(directory):
         for i in range(5):
             check(client.get("first", f"secret-key-name-{i}").ok, "get")
         check_equal(client.get("first", "absent").status, 404, "absent")
+        check(client.request("HEAD", "/first").ok, "HeadBucket")  # the last response on a connection may not be counted yet
         after = server.metrics()
         text = server.admin("/metrics")[2].decode()
         names = well_formed(text)
