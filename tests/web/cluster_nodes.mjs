@@ -135,7 +135,7 @@ async function nodeDown() {
 
 async function inChineseOnAPhone() {
   const page = await open(given.root, "/cluster", { language: "zh-CN", phone: true });
-  await page.getByRole("heading", { name: "节点离线" }).waitFor();
+  await page.getByRole("heading", { name: "节点离线", exact: true }).waitFor();
   await inspectPages(page, "degraded");
 }
 

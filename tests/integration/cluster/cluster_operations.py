@@ -113,7 +113,7 @@ def metadata(cluster):
     for looking in (("cluster", "status"), ("node", "ls"), ("ring", "show"), ("repair", "status"), ("range", "ls"),
                     ("status",), ("capacity",), ("scrub", "status"), ("orphans", "status"), ("lifecycle", "status"),
                     ("orphans", "start", "--wait=60"), ("scrub", "start", "--wait=60"), ("upgrade", "finish", "--yes"),
-                    ("scrub", "start", "--deep", "--wait=60"), ("repair", "lost")):
+                    ("scrub", "start", "--deep", "--wait=60"), ("repair", "lost", "--wide")):
         cluster.admin(*looking)
 
 

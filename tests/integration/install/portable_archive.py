@@ -73,7 +73,8 @@ def use(root, work, remote, ldap):
         admin("disk", "create", "photos")
         s3.put("photos", "a.png", png())
         refusal = DiskApi.of(server).call("GET", "photos/thumbnail", path="a.png")
-        check(b"vips is missing" in refusal.body, f"the missing helper is not named: {refusal}")
+        check(b"PreviewsUnavailable" in refusal.body, f"a thumbnail without vips: {refusal}")
+        server.wait_log("vips is missing")
         mapped = Path(f"/proc/{server.pid()}/maps").read_text().splitlines()
         check_equal([line for line in mapped if ".so." in line and PLACE not in line], [], "libraries from outside the archive")
 
