@@ -1,6 +1,7 @@
 """Unknown is never absent: whatever fails around gabion-sync, it deletes nothing, says what is wrong and goes on with the rest.
 Arguments choose cases."""
 
+import contextlib
 import hashlib
 import http.server
 import json
@@ -263,7 +264,11 @@ def unzip_over(computer, contents, year):
     with zipfile.ZipFile(computer.home / "old.zip", "w") as archive:
         for name, data in contents.items():
             archive.writestr(zipfile.ZipInfo(name, (year, 1, 1, 0, 0, 0)), data)
-    subprocess.run(["unzip", "-qo", archive.filename, "-d", computer.folder], check=True)
+    with contextlib.ExitStack() as replaced:
+        # Wine reports inode numbers as file ids. NTFS does not reuse an id, and Linux does not reuse the number of an open file.
+        for name in contents if computer.is_windows else ():
+            replaced.enter_context(open(computer.folder / name, "rb"))
+        subprocess.run(["unzip", "-qo", archive.filename, "-d", computer.folder], check=True)
 
 
 def older_files_unpacked(scene):
