@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import subprocess
 from pathlib import Path
 
@@ -9,19 +10,30 @@ from outcome import at_end, check, check_equal, need, run_test
 from server import ROOT, Server, clean_environment
 from tenancy import Admin
 
-MC = Path(__file__).resolve().parents[3] / "conf/container/mc"
+SOURCE = Path(__file__).resolve().parents[3]
+MC = SOURCE / "conf/container/mc"
 ALIAS, ODD_SECRET = f"test{os.getpid()}", 'a "quoted" \\ secret:@'
+
+
+def link_programs_of_image(folder):
+    """Those that this machine has too. Returns the folder as a PATH."""
+    packages = re.search(r"^ +base-files .*", (SOURCE / "tools/portable/make-images").read_text(), re.M)[0].split()
+    files = subprocess.run(["dpkg-query", "--listfiles", *packages], capture_output=True, text=True, check=False).stdout
+    folder.mkdir()
+    for program in re.findall(r"^(?:/usr)?/bin/.+", files, re.M):
+        (folder / Path(program).name).symlink_to(program)
+    return str(folder)
 
 
 def body(directory):
     need("curl")
+    environment = clean_environment(directory) | {"PATH": link_programs_of_image(directory / "bin")}
     at_end.append(lambda: Path(f"/dev/shm/gabion-mc-{os.getuid()}/{ALIAS}").unlink(missing_ok=True))
     with Server(directory, drives=1) as server:
         s3 = server.s3()
 
         def mc(*arguments, says="", **variables):
-            done = subprocess.run([MC, *arguments], env=clean_environment(directory) | variables, capture_output=True, text=True,
-                                  check=False, timeout=90)
+            done = subprocess.run([MC, *arguments], env=environment | variables, capture_output=True, text=True, check=False, timeout=90)
             check(done.returncode == bool(says) and says in done.stderr, f"mc {arguments}: {done}")
             return done.stdout.split()
 
