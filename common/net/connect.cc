@@ -8,6 +8,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <cstring>
 
+#include "common/net/resolver.h"
 #include "common/net/tcp.h"
 #include "common/use_task.h"
 
@@ -61,16 +62,15 @@ task<Result<SocketHandle>> connect_socket(std::string host, std::uint16_t port, 
                                           TimePoint deadline, Reach reach) {
   auto executor = co_await asio::this_coro::executor;
   boost::system::error_code error;
-  tcp::resolver resolver(executor);
-  const auto addresses = co_await resolver.async_resolve(host, std::to_string(port),
-                                                         asio::redirect_error(use_task, error));
-  if (error) co_return Error(Errc::unavailable, "cannot resolve " + host + ": " + error.message());
+  static Resolver resolver;
+  CO_TRY(const Addresses addresses, co_await resolver.resolve(host, clock, deadline));
 
   Error last(Errc::unavailable, host + " has no address");
   auto untried = static_cast<Duration::rep>(addresses.size());
-  for (const auto& entry : addresses) {
+  for (const auto& address : addresses) {
+    const tcp::endpoint endpoint(address, port);
     const Duration share = (deadline - clock.now()) / untried--;
-    if (!is_within(reach, entry.endpoint().data())) {
+    if (!is_within(reach, endpoint.data())) {
       last = Error(Errc::denied, host + " is not a public address");
       continue;
     }
@@ -85,16 +85,16 @@ task<Result<SocketHandle>> connect_socket(std::string host, std::uint16_t port, 
         if (!cancelled) socket->close(ignored);
       });
     }
-    co_await socket->async_connect(entry.endpoint(), asio::redirect_error(use_task, error));
+    co_await socket->async_connect(endpoint, asio::redirect_error(use_task, error));
     timer.cancel();
     if (!error && socket->is_open()) {
       const int on = 1;
       ::setsockopt(socket->native_handle(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
       const int descriptor = socket->release(error);
-      if (!error) co_return SocketHandle(descriptor, to_text(entry.endpoint()));
+      if (!error) co_return SocketHandle(descriptor, to_text(endpoint));
     }
     const std::string cause = error == asio::error::operation_aborted ? "no answer in time" : error.message();
-    last = Error(Errc::unavailable, "cannot connect to " + to_text(entry.endpoint()) + ": " + cause);
+    last = Error(Errc::unavailable, "cannot connect to " + to_text(endpoint) + ": " + cause);
   }
   co_return last;
 }
