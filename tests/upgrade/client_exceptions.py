@@ -62,6 +62,16 @@ SCRIPT_FIXES = (
         'check(operation in found, f"{operation} is logged")',
         'wait_until(lambda: operation in operations(), PATIENCE, f"{operation} is logged", step=0.2)',
     ),
+    Patch(
+        ("0.5.0",),
+        "botocore_model.py",
+        "a request is counted after its response, but before the next request on its connection",
+        """        text = self.server.admin("/metrics")[2].decode()
+""",
+        """        self.s3.send("GET", "/health/live", {"host": "127.0.0.1"})
+        text = self.server.admin("/metrics")[2].decode().replace('operation="other"', "")
+""",
+    ),
 )
 FIXED_FILES = (
     FixedFile("0.1.0", "restic.py", "0.2.0", "restic 0.17 has another exit code for a missing repository"),

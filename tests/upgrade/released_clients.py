@@ -60,6 +60,15 @@ def apply_exceptions(version, directory):
     return lines
 
 
+def use_current_images(directory):
+    """The release's Compose files must run with this checkout's images, not with its own."""
+    module = directory / "tests/support/roots.py"
+    if module.exists():
+        text, count = re.subn(r"^REPOSITORY = .*", lambda _: f"REPOSITORY = Path({str(REPOSITORY)!r})", module.read_text(), flags=re.M)
+        check_equal(count, 1, f"the definitions of REPOSITORY in {module}")
+        module.write_text(text)
+
+
 def listed_tests(compat):
     """A line NAME;SCRIPT;ARGUMENT... for each test. Releases up to 0.3.0 registered them with CMake."""
     table = compat.with_name("scripts.txt")
@@ -111,6 +120,7 @@ def body(directory):
     check("GABION_TOOLS" in os.environ, "set GABION_TOOLS to the build folder")
     version, *chosen = sys.argv[1:]
     extract(RELEASES[version].commit, directory, *PATHS)
+    use_current_images(directory)
     summary, failures = apply_exceptions(version, directory), []
     tests = registered_tests(RELEASES[version].commit, directory / "tests/compat")
     check(set(chosen) <= set(tests), f"{version} has only these tests: {' '.join(tests)}")
