@@ -35,4 +35,4 @@ def isolate(_directory):
         run_without_network("isolated")
 
 
-run_test(body if sys.argv[1:] else isolate)
+run_test(body if sys.argv[1:] == ["isolated"] else isolate)
