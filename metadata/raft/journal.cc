@@ -218,6 +218,7 @@ task<Result<void>> Journal::cut(std::map<GroupId, Cut> cuts) {
   }
   for (const GroupBase& base : bases) images_[base.group].rebase(base);
   co_await log_.truncate(oldest_needed());
+  co_await log_.hold_spare();  // before the ballast or another program takes the freed space
   co_return Result<void>();
 }
 

@@ -2,6 +2,7 @@
 deletes go on, also after a restart; with space again, writes go on without a restart."""
 
 import os
+import signal
 import subprocess
 
 from load import MIB, check_sweep, perform, put_all
@@ -57,8 +58,11 @@ def body(directory):
             put_all(ledger, client, BUCKET, (300, 50_000, 1 * MIB), prefix="one-full", count=3)
             check_sweep(ledger, client, f"drive {number + 1} full")
             disks.free(disks.points[number])
+        # A running server would move its metadata meanwhile, and the filling would take the reserve that it releases for a copy.
+        server.signal(signal.SIGSTOP)
         for point in disks.points:
             disks.fill(point)
+        server.signal(signal.SIGCONT)
         refused = None
         for number in range(400):
             before = ledger.allowed(BUCKET, f"full/{number}")
@@ -77,7 +81,7 @@ def body(directory):
             check(ledger.certain(BUCKET, f"one-full/{size}-0") == (True, None), "a delete is taken on full drives")
         refused = client.put(BUCKET, "full/inline", b"x" * 300)
         check(refused.status == 503 and refused.error_code() == "SlowDown", f"an object kept with the metadata: {refused}")
-        delete_much(client)
+        delete_much(server)
         check_sweep(ledger, client, "all drives full, after many deletes")
         for size, halt in ((50_000, server.kill), (1 * MIB, server.stop)):
             halt()
@@ -96,11 +100,13 @@ def body(directory):
         server.stop()
 
 
-def delete_much(client):
+def delete_much(server):
     """Three times as much as one segment of the metadata log holds, so that it must go on in what is kept for that."""
+    client = server.s3()
     for number in range(24):
         answer = client.delete_many(BUCKET, [f"absent/{number}/{i}/" + "x" * 980 for i in range(1000)])
-        check(answer.ok and b"<Error>" not in answer.body, f"delete {number} of a thousand keys on full drives: {answer}")
+        check(answer.ok and b"<Error>" not in answer.body,
+              f"delete {number} of a thousand keys on full drives: {answer}\n{server.log_tail()}")
 
 
 def check_sweep_without_probe(ledger, client, when):

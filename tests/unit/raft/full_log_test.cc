@@ -1,5 +1,6 @@
 // A node whose log has only its reserved space left.
 #include <catch2/catch_test_macros.hpp>
+#include <catch2/generators/catch_generators.hpp>
 
 #include "metadata/raft/node.h"
 #include "tests/sim/metadata/quiet.h"
@@ -30,13 +31,15 @@ class SlowlyFlushedState final : public ReplicatedState {
 };
 
 TEST_CASE("deletes on a full drive wait for a slow checkpoint") {
+  const bool is_freed_space_taken = GENERATE(false, true);
   metadata::test::be_quiet();
   sim::SimWorld world(1);
   sim::SimDisk disk(world.rng());
   LogOptions log_options;
   log_options.drives.emplace_back(DriveId::random(world.rng()), &disk, world.executor());
   log_options.allow_new = true;
-  disk.set_capacity(2 * log_options.segment_bytes + MiB);
+  std::uint64_t capacity = 2 * log_options.segment_bytes + MiB;
+  disk.set_capacity(capacity);
   const auto log = world.run(MirroredLog::open(std::move(log_options), world.rng())).value();
 
   SlowlyFlushedState state(world.clock());
@@ -52,8 +55,13 @@ TEST_CASE("deletes on a full drive wait for a slow checkpoint") {
   RaftGroup* const group = world.run(node->open_group(0, state, {{options.self}})).value();
 
   for (int number = 0; number < 40; ++number) {
-    CAPTURE(number);
+    CAPTURE(is_freed_space_taken, number);
     CHECK(world.run(group->propose(Context(), std::string(1'000'000, 'x'), Purpose::frees_space)).has_value());
+    if (!is_freed_space_taken) continue;
+    // Between two deletes a checkpoint ends, and the ballast or another program takes what is free.
+    world.run_for(std::chrono::seconds(3));
+    capacity -= disk.space()->available_bytes;
+    disk.set_capacity(capacity);
   }
   world.run(node->stop());
   world.run(log->close());
