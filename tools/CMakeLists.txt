@@ -1,5 +1,5 @@
 # tools: the gabion command line over server/, admin/ (the operator) and bench/ (the load generator).
-gabion_component(commands FOLDERS admin backup bench LINK maintenance CLI11::CLI11)
+gabion_component(commands FOLDERS admin backup bench LINK serve CLI11::CLI11)
 
 # The frames of the completion scripts, which tools/generate-manuals also fills for gabion-sync.
 foreach(shell bash zsh fish)
