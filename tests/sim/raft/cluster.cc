@@ -46,10 +46,14 @@ task<void> Cluster::do_start(NodeId node) {
     machines_[i]->disk(drive).set_capacity(1ull << 40);
     machines_[i]->disk(drive).fail_sync_after(UINT64_MAX);
   }
+  faulty_drives_[node].clear();
   std::vector<Member> members;
   if (i < options_.founders && !wiped_[i]) members = founders();
   auto started = co_await machines_[i]->start(std::move(members));
-  if (!started) oracle_.broken(fmt::format("{} does not start: {}", to_string(node), started.error().message));
+  // A node needs one writable drive to start. If all became faulty meanwhile, it stays off until its next start.
+  if (!started && faulty_drives_[node].size() < machines_[i]->drives()) {
+    oracle_.broken(fmt::format("{} does not start: {}", to_string(node), started.error().message));
+  }
   busy_.erase(node);
 }
 
@@ -83,6 +87,16 @@ void Cluster::cut(NodeId node, sim::Crash how) {
 void Cluster::wipe(NodeId node) {
   machine(node).wipe();
   wiped_[static_cast<std::size_t>(node) - 1] = true;
+}
+
+void Cluster::fill_drive(NodeId node, std::size_t drive, std::uint64_t capacity) {
+  machine(node).disk(drive).set_capacity(capacity);
+  faulty_drives_[node].insert(drive);
+}
+
+void Cluster::fail_sync(NodeId node, std::size_t drive, std::uint64_t after) {
+  machine(node).disk(drive).fail_sync_after(after);
+  faulty_drives_[node].insert(drive);
 }
 
 std::optional<NodeId> Cluster::leader() {

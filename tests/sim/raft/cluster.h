@@ -36,6 +36,9 @@ class Cluster {
   // The power fails at once; what was not synced meets its fate, and the machine is off soon after.
   void cut(NodeId node, sim::Crash how);
   void wipe(NodeId node);
+  // The node's next start ends these two faults.
+  void fill_drive(NodeId node, std::size_t drive, std::uint64_t capacity);
+  void fail_sync(NodeId node, std::size_t drive, std::uint64_t after);
   bool off(NodeId node) { return machine(node).off(); }
   // The member that leads in the highest term, as members themselves see it.
   std::optional<NodeId> leader();
@@ -98,6 +101,7 @@ class Cluster {
   std::vector<std::unique_ptr<Machine>> machines_;
   std::vector<bool> wiped_;
   std::set<NodeId> busy_;  // starting or stopping
+  std::map<NodeId, std::set<std::size_t>> faulty_drives_;  // since the node's last start began
   Gate gate_;
   bool clients_stop_ = false;
   bool served_ = false;  // a probe

@@ -236,11 +236,12 @@ bool Nemesis::strike() {
       return true;
     case 10:
       if (!troubles_.full_drives) return false;
-      machine.disk(drive).set_capacity(choose(2) == 0 ? choose(60'000) : 1ull << 40);
+      if (choose(2) == 0) cluster_.fill_drive(node, drive, choose(60'000));
+      else machine.disk(drive).set_capacity(1ull << 40);
       return true;
     case 11:
       if (!troubles_.failed_syncs) return false;
-      machine.disk(troubles_.damage ? weak_drive(machine) : drive).fail_sync_after(choose(20));
+      cluster_.fail_sync(node, troubles_.damage ? weak_drive(machine) : drive, choose(20));
       return true;
     case 12:
       if (!troubles_.transfers) return false;
