@@ -47,6 +47,7 @@ class Desktop:
         self.folder, self.log_path = self.home / "Nextcloud", self.home / "client.log"
         self.folder.mkdir(parents=True)
         self.proxy, self.process = Meddler(server.port), None
+        self.settings = dict(SETTINGS)
         at_end.append(self.kill)
 
     def run(self, seconds=120):
@@ -56,7 +57,7 @@ class Desktop:
         command = [*AS_ORDINARY_USER, program(), "--non-interactive", "--user", self.user, "--password", self.password,
                    self.folder, f"{self.proxy.url}/_nc"]
         with open(self.log_path, "ab") as log:
-            self.process = subprocess.Popen(command, env=clean_environment(self.home) | SETTINGS, cwd=self.home,
+            self.process = subprocess.Popen(command, env=clean_environment(self.home) | self.settings, cwd=self.home,
                                             stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         try:
             return self.process.wait(seconds)

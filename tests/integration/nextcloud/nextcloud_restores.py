@@ -133,6 +133,8 @@ def sync_during_a_restore_of_a_disk(site):
 
 def sync_beside_a_restore_in_place(site):
     ann = Ann(site)
+    # The client loses a job slot if the server refuses a folder before its local listing has ended. With only one, it hangs.
+    del ann.desktop.settings["OWNCLOUD_MAX_PARALLEL"]
     then = site.point()
     ann.follow_later_changes()
     backup = site.last_backup()
