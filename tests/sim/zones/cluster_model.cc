@@ -93,6 +93,8 @@ bool ClusterModel::take_back(const std::set<NodeId>& nodes) {
   return done;
 }
 
+bool ClusterModel::rebalance() { return apply(cluster::rebalance(state, facts())); }
+
 bool ClusterModel::choose_automatic_code() { return apply(cluster::set_standard(state, std::nullopt, facts())); }
 
 bool ClusterModel::apply(Result<cluster::Change> change) {

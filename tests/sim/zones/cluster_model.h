@@ -32,6 +32,7 @@ class ClusterModel {
   bool lose(NodeId node);                         // gives it up and removes it
   bool wait_out(const std::set<NodeId>& down);    // the cluster marks them out, if it does
   bool take_back(const std::set<NodeId>& nodes);
+  bool rebalance();
   bool choose_automatic_code();
 
   // What health is made from.

@@ -126,6 +126,7 @@ class Walk {
   void check() {
     CAPTURE(model_.state.nodes_size(), erasure::to_string(standard()));
     if (model_.state.nodes_size() < 3) return;
+    rebalance_if_advised();
     const OutageCount count(model_);
     check_placement(count);
     check_health(count);
@@ -136,6 +137,15 @@ class Walk {
     if (rng_.below(3) != 0) return;
     REQUIRE(model_.choose_automatic_code());
     CHECK(OutageCount(model_).data_failures(count.rule_depth()) > 0);
+  }
+
+  // Rarely, a change meets the rule but leaves room for more. The rebalance that health then names has to end the warning.
+  void rebalance_if_advised() {
+    const auto advises = [](const serve::Problem& problem) { return problem.code == "DATA_POORLY_SPREAD"; };
+    if (std::ranges::none_of(serve::problems(model_.view()), advises)) return;
+    CHECK(++rebalances_ == 1);
+    REQUIRE(model_.rebalance());
+    CHECK(std::ranges::none_of(serve::problems(model_.view()), advises));
   }
 
   void check_placement(const OutageCount& count) const {
@@ -169,14 +179,16 @@ class Walk {
   const unsigned zones_, racks_, drives_;
   const Order order_;
   const bool is_unequal_;
-  unsigned machines_ = 0;
+  unsigned machines_ = 0, rebalances_ = 0;
   ClusterModel model_;
 };
 
 }  // namespace
 
 TEST_CASE("after any joins, drains, failures and replacements, the cluster survives what health says, and meets the rule") {
-  const int seed = GENERATE(Catch::Generators::range(0, static_cast<int>(test::number_from("GABION_SIM_SEEDS", 16))));
+  // A walk of 60 nodes takes several times as long as the seven others together, so only a longer run reaches it.
+  const std::uint64_t seeds = test::number_from("GABION_SIM_SEEDS", 7 * test::number_from("GABION_SIM_FACTOR", 1));
+  const int seed = GENERATE_COPY(Catch::Generators::range(0, static_cast<int>(seeds)));
   CAPTURE(seed);
   Walk(seed).run();
 }
