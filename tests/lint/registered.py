@@ -6,7 +6,7 @@ import pathlib
 import re
 import sys
 
-SUITES = ("quick", "ci", "slow", "full")
+SUITES = ("quick", "ci", "third", "slow", "full")
 OPTION = re.compile(r"alone$|lock=.|timeout=\d+$")
 IS_SCRIPT = re.compile(r"^(if __name__ == .__main__.:|run_(engine_)?test\(|client_test\()", re.M)
 IMPORT = re.compile(r"^\s*(?:from|import) (\w+)", re.M)
@@ -29,8 +29,8 @@ def read_table(tests, problems):
         if len(words) < 3 or words[1] not in SUITES or not re.fullmatch(r"\d+|-", words[2]):
             problems.append(f"{where}: expected a name, a suite ({', '.join(SUITES)}), and seconds or -")
             continue
-        if words[1:3] == ["slow", "-"]:
-            problems.append(f"{where}: a slow script needs its seconds")
+        if words[1] in ("third", "slow") and words[2] == "-":
+            problems.append(f"{where}: a script of the suite {words[1]} needs its seconds")
         script = next((word for word in words[3:] if not OPTION.match(word)), default_script(tests, words[0]))
         if words[0] in names:
             problems.append(f"{where}: {words[0]} is listed twice")

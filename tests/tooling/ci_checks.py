@@ -1,4 +1,4 @@
-"""What CI adds to the test command: warnings as errors, a share of the slow scripts, coverage, and an archive."""
+"""What CI adds to the test command: warnings as errors, a share of the rotating scripts, coverage, and an archive."""
 
 import re
 
@@ -26,6 +26,8 @@ int main() {
 }
 """
 SLOW = [f"fault.slow{number}" for number in range(30)]
+THIRD = [f"fault.third{number}" for number in range(6)]
+ROTATING = sorted(SLOW + THIRD)
 
 
 def warnings(checkout):
@@ -39,17 +41,17 @@ def warnings(checkout):
 
 
 def shares(checkout):
-    def slow_scripts_run(**variables):
+    def rotating_scripts_run(**variables):
         output = checkout.run("tools/test", "--more", **variables)
         run = set(re.findall(r"Start +\d+: (\S+)", output))
-        check_equal(run - set(SLOW), {"fault.always"}, "the other scripts of a run")
-        announced = re.search(r"GABION_SHARE=(\w+) takes \d+ of the 30 slow scripts:((?: fault\.\w+)*)", output)
-        check_equal(set(announced[2].split()), run & set(SLOW), "the printed choice")
-        return announced[1], sorted(run & set(SLOW))
+        check_equal(run - set(ROTATING), {"fault.always"}, "the other scripts of a run")
+        announced = re.search(r"GABION_SHARE=(\w+) takes \d+ of the 36 rotating scripts:((?: fault\.\w+)*)", output)
+        check_equal(set(announced[2].split()), run & set(ROTATING), "the printed choice")
+        return announced[1], sorted(run & set(ROTATING))
 
-    number, chosen = slow_scripts_run()
-    check_equal(slow_scripts_run(GABION_SHARE=number), (number, chosen), "the share that the printed number repeats")
-    check_equal([slow_scripts_run(GABION_SHARE=word)[1] for word in ("all", "none")], [sorted(SLOW), []], "all and none")
+    number, chosen = rotating_scripts_run()
+    check_equal(rotating_scripts_run(GABION_SHARE=number), (number, chosen), "the share that the printed number repeats")
+    check_equal([rotating_scripts_run(GABION_SHARE=word)[1] for word in ("all", "none")], [ROTATING, []], "all and none")
     refusal = checkout.run("tools/test", "--more", fails=True, GABION_SHARE="0")
     count = int(re.search(r"must be a number from 1 to (\d+)", refusal)[1])
 
@@ -57,7 +59,8 @@ def shares(checkout):
         output = checkout.run("/usr/bin/python3", "tests/support/slow_share.py", **variables)
         return frozenset(re.findall(r"fault\.\w+", output))
 
-    check_equal(sorted(name for number in range(count) for name in share(GABION_SHARE=str(number + 1))), sorted(SLOW), "all shares")
+    every = sorted(name for number in range(count) for name in share(GABION_SHARE=str(number + 1)))
+    check_equal(every, sorted(SLOW + THIRD * (count // 3)), "all shares")
     met = set()
     for version in range(8):
         checkout.write("ring/changed.h", f"// {version}\n")
@@ -98,6 +101,7 @@ def body(directory):
     checkout.write("tests/fault/always.py", "")
     checkout.write("ring/unit.cc", "int unit;\n")
     rows = [f"{name} slow {10 + number} fault/always.py\n" for number, name in enumerate(SLOW)]
+    rows += [f"{name} third 10 fault/always.py\n" for name in THIRD]
     checkout.write("tests/scripts.txt", "".join(["fault.always ci 1\nfault.outside full - fault/always.py\n", *rows]))
     for case in (warnings, shared_cache, shares, coverage, archive):
         say(case.__name__)
