@@ -126,9 +126,9 @@ class Walk {
   void check() {
     CAPTURE(model_.state.nodes_size(), erasure::to_string(standard()));
     if (model_.state.nodes_size() < 3) return;
+    check_placement(OutageCount(model_));  // first, as a rebalance would hide a placement below the rule
     rebalance_if_advised();
     const OutageCount count(model_);
-    check_placement(count);
     check_health(count);
     if (count.data_failures(count.rule_depth()) > 0) return;
     // The layout has changed too much for the code to follow by itself. The command that health names has to work.
