@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "chunkserver/shard_wire.h"
-#include "common/older_peers.h"
+#include "common/reasons.h"
 
 namespace gabion::chunkserver {
 namespace {

@@ -91,6 +91,7 @@ inline constexpr Level kLevelHosting = 5;
 // Also level 5: the stamps of folders, which Nextcloud's apps need.
 inline constexpr Level kLevelFolderStamps = 5;
 
+inline constexpr Level kOldestServedLevel = 5;
 inline constexpr Level kNewestLevel = 5;
 
 }  // namespace gabion::metadata

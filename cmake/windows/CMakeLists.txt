@@ -30,7 +30,7 @@ function(add_unit target name)
   target_sources(${target} PRIVATE ${units})
 endfunction()
 
-set(portable aside_name bytes characters check content_cutter date_parsers encoding older_peers real_time result seeded_rng text typed)
+set(portable aside_name bytes characters check content_cutter date_parsers encoding real_time result seeded_rng text typed)
 list(TRANSFORM portable REPLACE .+ common/\\0.cc)
 add_library(platform STATIC)
 add_unit(platform common ${portable})

@@ -5,7 +5,7 @@
 #include <cstdint>
 
 #include "common/bytes.h"
-#include "common/older_peers.h"
+#include "common/reasons.h"
 
 namespace gabion::rpc {
 namespace {

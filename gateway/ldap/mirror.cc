@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "common/older_peers.h"
 #include "gateway/iam/one_time.h"
 #include "gateway/iam/people.h"
 #include "gateway/iam/provisioning.h"
@@ -120,7 +119,7 @@ Result<std::string> Mirror::free_name(const std::string& name) const {
                              name));
   }
   // In a directory that was rebuilt, the same people have new ids.
-  if (is_mass_departure(data_.tenant.ldap_problem())) {
+  if (data_.tenant.ldap_problem().find(kMassDeparture) != std::string::npos) {
     return Error(Errc::denied, fmt::format("The user '{}' belongs to another entry of the directory, which has changed a lot. An "
                                            "administrator must run `gabion admin ldap sync`.",
                                            name));

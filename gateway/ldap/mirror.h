@@ -12,6 +12,9 @@
 
 namespace gabion::gateway::ldap {
 
+// In Tenant.ldap_problem, these words mark departures that wait for an administrator.
+inline constexpr std::string_view kMassDeparture = "users are gone";
+
 struct Change {
   enum class Kind { disable, enable, join, leave, name };
   std::string user;

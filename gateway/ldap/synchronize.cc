@@ -4,7 +4,6 @@
 
 #include "common/encoding.h"
 #include "common/log.h"
-#include "common/older_peers.h"
 #include "gateway/iam/provisioning.h"
 #include "gateway/ldap/denials.h"
 #include "gateway/ldap/service.h"

@@ -4,7 +4,6 @@
 #include <memory>
 
 #include "common/async.h"
-#include "common/older_peers.h"
 #include "gateway/objects/encryption.pb.h"
 
 namespace gabion::backup {
@@ -15,7 +14,7 @@ constexpr std::size_t kRowBytesAtOnce = 16 * MiB;  // of rows and manifests
 constexpr std::size_t kWitnessBytes = 8;
 constexpr Duration kReadAgain = std::chrono::seconds(2);
 
-Error content_gone() { return {Errc::not_found, std::string(kContentGone)}; }
+Error content_gone() { return {Errc::not_found, std::string(repository::kContentGone)}; }
 
 // Of a leaf's first sealed bytes, which stay the same through repair, re-encoding and key rotation.
 std::string witness_of(const metadata::Manifest& leaf) {
@@ -201,7 +200,7 @@ task<Result<void>> RowWriter::write_rows(std::vector<Described> described, std::
   };
   CO_TRY(repository::Written written, co_await writer_.write(std::move(rows), open));
   for (repository::Damage& damage : written.missing) {
-    if (!is_content_gone(damage.problem)) missing.push_back(std::move(damage));
+    if (!repository::is_content_gone(damage.problem)) missing.push_back(std::move(damage));
   }
   co_return Result<void>();
 }

@@ -4,7 +4,6 @@
 #include <map>
 #include <utility>
 
-#include "common/older_peers.h"
 #include "gateway/objects/disk_restore.h"
 #include "gateway/objects/versions.h"
 #include "gateway/upkeep/restore_state.h"
@@ -112,7 +111,7 @@ task<Result<ComparedPage>> find_losses(Context ctx, metadata::Metadata& metadata
     if (!found && found.error().code != Errc::not_found) co_return found.error();
     if (!found) continue;
     const auto is_refusal = [&](const FailedVersion& failed) {
-      return failed.key() == here.key && failed.version_id() == here.version_id && is_undone_replica(failed.reason());
+      return failed.key() == here.key && failed.version_id() == here.version_id && failed.reason().starts_with("ReplicaUndone");
     };
     if (std::ranges::any_of(standing.progress.failed(), is_refusal)) {
       out.undone_there.push_back(here.key);

@@ -6,7 +6,6 @@
 
 #include "common/check.h"
 #include "common/log.h"
-#include "common/older_peers.h"
 #include "common/time_judge.h"
 #include "metadata/cluster/absences.h"
 #include "metadata/cluster/classes.h"

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "common/older_peers.h"
+#include "common/reasons.h"
 #include "metadata/block_index.pb.h"
 #include "metadata/remote/rpc_values.h"
 #include "metadata/tiering.pb.h"

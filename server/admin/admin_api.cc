@@ -6,7 +6,7 @@
 #include <boost/json.hpp>
 
 #include "common/encoding.h"
-#include "common/older_peers.h"
+#include "common/reasons.h"
 #include "common/text.h"
 #include "server/admin/admin_part.h"
 #include "server/admin/json_texts.h"
@@ -130,10 +130,6 @@ task<AdminAnswer> AdminApi::answer(Context ctx, AdminRequest request) {
     co_return admin_error(Error(Errc::unavailable, std::move(why)));
   }
   auto answered = co_await ask_(ctx, node, std::move(request));
-  // An error is written again, which adds the reason that an older leader gives only in words.
-  if (answered && answered->status >= 400) {
-    if (const auto body = answered_body(*answered); !body) co_return admin_error(body.error());
-  }
   if (answered) co_return std::move(*answered);
   if (answered.error().code != Errc::unavailable) co_return admin_error(answered.error());
   // A standby never notices that its leader is gone.

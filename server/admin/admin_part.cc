@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "common/older_peers.h"
+#include "common/reasons.h"
 #include "server/admin/admin_api.h"
 
 namespace gabion::serve {

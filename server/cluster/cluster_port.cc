@@ -37,7 +37,7 @@ Result<void> Gatekeeper::check(NodeId node) const {
   if (node == NodeId{} || nodes_.empty() || nodes_.contains(node)) return {};
   // One that has just joined is newer than all that this node has heard of: it comes again.
   if (node > newest_) return Error(Errc::unavailable, to_string(node) + " is not yet known to this node");
-  const std::string removed = to_string(node).append(kRemovedSuffix);
+  const std::string removed = to_string(node) + " was removed from the cluster";
   if (recovered_) return Error(Errc::denied, fmt::format("{}, or {}", removed, kFencedSuffix), {.reason = std::string(kFenced)});
   return Error(Errc::denied, removed, {.reason = std::string(kRemoved)});
 }

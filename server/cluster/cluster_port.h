@@ -10,13 +10,15 @@
 #include <vector>
 
 #include "common/metrics.h"
-#include "common/older_peers.h"
+#include "common/reasons.h"
 #include "common/rpc/client.h"
 #include "common/rpc/router.h"
 #include "common/rpc/server.h"
 #include "metadata/records.pb.h"
 
 namespace gabion::serve {
+
+inline constexpr std::string_view kFencedSuffix = "was fenced off when the metadata was recovered without it";
 
 // How a node reports that the others refuse it with the reason kRemoved. For kFenced, see fence_watch.h.
 Error node_removed();

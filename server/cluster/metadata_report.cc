@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "common/older_peers.h"
 #include "metadata/cluster/copy_checks.h"
 #include "metadata/cluster/layout.h"
 
@@ -38,7 +37,7 @@ metadata::cluster::CopyCheckReport copy_check_report(NodeId node, const metadata
   });
   for (const metadata::CopyCheck::Copy& copy : check.copies) {
     if (copy.problem.empty() && !copy.was_damaged) continue;
-    const std::string_view finding = copy.problem.empty() ? kCopyRepaired : std::string_view(copy.problem);
+    const std::string_view finding = copy.problem.empty() ? metadata::cluster::kCopyRepaired : std::string_view(copy.problem);
     report.add_problems(fmt::format("the metadata on {} {}", copy.name, finding));
   }
   const bool has_dedicated = std::ranges::any_of(expected.drives, &metadata::DriveInfo::metadata_only);

@@ -7,7 +7,6 @@
 #include <optional>
 #include <tuple>
 
-#include "common/older_peers.h"
 #include "server/admin/health/cluster_health.h"
 #include "server/admin/health/domains.h"
 #include "server/admin/health/redundancy.h"
@@ -34,13 +33,14 @@ bool is_observable(const Observation& seen, const std::string& key) {
          std::ranges::none_of(seen.unknown, [&key](const auto& prefix) { return key.starts_with(prefix); });
 }
 
-// Release 0.5.0 cut a subject at its first space. Only the text that it stored tells which one it meant.
+// A stored key may end at the first space of its subject. Only the stored text tells which subject it means.
 void complete_cut_keys(AlarmBook::Alarms& reported, const std::vector<Problem>& problems) {
   for (const Problem& problem : problems) {
     if (problem.subject.find(' ') == std::string::npos) continue;
     const std::string key = alarm_key(problem);
     for (Alarm& alarm : reported) {
-      if (key.starts_with(alarm.key() + " ") && names_subject(alarm.message(), problem.subject)) alarm.set_key(key);
+      const bool is_named = alarm.message().find(problem.subject + " ") != std::string::npos;
+      if (is_named && key.starts_with(alarm.key() + " ")) alarm.set_key(key);
     }
   }
 }

@@ -22,7 +22,7 @@ BANNED = {
     r"\bSKIP\(": ("a test that always runs", ()),
     # Decisions by a message. The adapters for outside libraries read those libraries' texts, not an Error's.
     r"(\bmessage|problem\.action)(\(\))?\.(r?find|starts_with|ends_with|contains)\(|[.>]message [!=]= (\"|k[A-Z]|[\w:]+\()":
-        ("Error::cause() or a member of Problem", ("common/older_peers.cc", "tests/")),
+        ("Error::cause() or a member of Problem", ("server/notices/alarm_book.cc", "tests/")),
     r"(Error\(|\{)([\w.()]*[eE]rror[()]*)\.code, .*\2\.message\b": ("Error::within(), which keeps the cause", ("client/sync/", "tests/")),
     r"catch \(\.\.\.\)": ("letting it escape to spawn()", ("common/async.cc", "server/", "tools/", "tests/")),
 }

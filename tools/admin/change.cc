@@ -1,4 +1,4 @@
-#include "common/older_peers.h"
+#include "common/reasons.h"
 #include "common/span_text.h"
 #include "tools/admin/change.h"
 

@@ -7,7 +7,7 @@
 
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
-#include "common/older_peers.h"
+#include "common/reasons.h"
 #include "common/text.h"
 #include "tools/admin/query_answer.h"
 
@@ -214,7 +214,7 @@ Answer Client::ask(std::string_view method, std::string_view path, const std::st
   if (received->status < 300) return answer;
   answer.message = text_at(answer.body, "error", "message");
   answer.exit = exit_of(received->status, text_at(answer.body, "error", "code"));
-  answer.reason = error_of_peer(Errc::unavailable, answer.message, text_at(answer.body, "error", "reason")).cause().reason;
+  answer.reason = text_at(answer.body, "error", "reason");
   if (answer.reason == kUnknownRoute) {
     answer.message += ": this node or the leader runs an older version. Upgrade all nodes, then run: gabion admin upgrade finish";
   }

@@ -30,7 +30,7 @@ struct Answer {
   Exit exit = Exit::ok;
   std::string message;  // why it did not work
   boost::json::object body;
-  std::string reason = {};  // the same as data: see common/older_peers.h
+  std::string reason = {};  // the same as data: see common/reasons.h
 };
 
 using QueryParameters = std::map<std::string, std::string>;  // empty values are not sent

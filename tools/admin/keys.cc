@@ -2,7 +2,7 @@
 #include <fmt/format.h>
 
 
-#include "common/older_peers.h"
+#include "common/reasons.h"
 #include "common/text_file.h"
 #include "common/typed.h"
 #include "gateway/audit/chain.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include "common/older_peers.h"
+#include "common/reasons.h"
 #include "common/span_text.h"
 #include "common/text.h"
 #include "common/typed.h"

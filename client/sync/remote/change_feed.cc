@@ -6,7 +6,6 @@
 #include "client/sync/filter.h"
 #include "client/sync/remote/responses.h"
 #include "common/encoding.h"
-#include "common/older_peers.h"
 
 namespace gabion::sync::remote {
 namespace {
@@ -19,9 +18,6 @@ constexpr Duration kPollPauseMin = std::chrono::seconds(1);
 constexpr Duration kPollPauseMax = std::chrono::seconds(15);
 
 Error feed_error(const Failure& failure) {
-  if (failure.reason == "InvalidArgument" && refuses_locators(failure.message)) {
-    return {Errc::unavailable, "This server is too old for files on demand. Upgrade the server."};
-  }
   const bool is_known = failure.code == Errc::denied || failure.code == Errc::not_found;
   return {is_known ? failure.code : Errc::unavailable, failure.message, {.reason = failure.reason}};
 }

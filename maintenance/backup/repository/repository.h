@@ -71,6 +71,9 @@ inline constexpr const char* kConfigShelf = "config";
 // The cluster's usage history is stored like a bucket under this id, which earlier releases ignore. Only its last point is read.
 inline constexpr const char* kUsageShelf = "usage";
 bool is_usage_history(const metadata::Bucket& bucket);
+// In Row.missing, these words mark content that no backup could have stored.
+inline constexpr std::string_view kContentGone = "it was deleted or destroyed before it was backed up";
+inline bool is_content_gone(std::string_view problem) { return problem.find(kContentGone) != std::string_view::npos; }
 // Names a bucket within a repository.
 std::string bucket_id(std::string_view cluster, std::uint64_t bucket);
 

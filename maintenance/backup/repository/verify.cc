@@ -7,7 +7,6 @@
 
 #include "common/crypto/crc.h"
 #include "common/encoding.h"
-#include "common/older_peers.h"
 #include "maintenance/backup/repository/catalogue.h"
 #include "maintenance/backup/repository/pack_listing.h"
 #include "maintenance/backup/repository/packs.h"

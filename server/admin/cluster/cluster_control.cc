@@ -7,7 +7,7 @@
 #include <boost/json.hpp>
 
 #include "common/async.h"
-#include "common/older_peers.h"
+#include "common/reasons.h"
 #include "common/pace.h"
 #include "common/pki/certificate.h"
 #include "common/pki/join_token.h"

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
-#include "common/older_peers.h"
+#include "common/reasons.h"
 #include "metadata/cluster/edit_state.h"
 #include "server/admin/cluster/cluster_control.h"
 

@@ -8,7 +8,7 @@
 #include "common/check.h"
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
-#include "common/older_peers.h"
+#include "common/reasons.h"
 #include "common/storage_classes.h"
 #include "common/text.h"
 #include "maintenance/rebalance/census.h"

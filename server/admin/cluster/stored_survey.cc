@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <map>
 
-#include "common/older_peers.h"
 #include "common/storage_classes.h"
 #include "metadata/cluster/classes.h"
 #include "metadata/cluster/copy_checks.h"
@@ -166,7 +165,7 @@ task<Result<void>> survey_scrub(metadata::RecordFollower& records, Context ctx, 
       ++reported;
     }
     sum.metadata_problems = job.metadata_problems;
-    const auto repaired = static_cast<std::size_t>(std::ranges::count_if(job.metadata_problems, is_repaired_copy));
+    const auto repaired = static_cast<std::size_t>(std::ranges::count_if(job.metadata_problems, metadata::cluster::is_repaired_copy));
     const std::size_t named = job.metadata_problems.size() - repaired;
     const std::uint64_t explained = sum.bad_shards + sum.unread_shards + sum.lost_objects + sum.failed_listings + named;
     if (job.state == JobState::done && job.failed_blocks > explained) {

@@ -1,5 +1,5 @@
 // The admin API: what each path answers, in JSON; errors by their code; requests that another node answers.
-#include "common/older_peers.h"
+#include "common/reasons.h"
 #include "server/admin/admin_api.h"
 
 #include <boost/json.hpp>

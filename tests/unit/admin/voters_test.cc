@@ -1,6 +1,6 @@
 // The metadata's voters in plans, status and ok-to-stop; full drives and shared devices in status.
 #include "server/admin/health/voters.h"
-#include "common/older_peers.h"
+#include "common/reasons.h"
 
 #include <catch2/catch_test_macros.hpp>
 

@@ -216,15 +216,6 @@ TEST_CASE("an error's reason travels beside the text that older nodes read") {
   CHECK(received.message == sent.message);
 }
 
-TEST_CASE("the sentences of release 0.5.0 are understood") {
-  const auto from_older = [](Errc code, const char* text) { return decode_error(encode_error(Error(code, text))); };
-  CHECK(is_drive_full(from_older(Errc::exhausted, "out of space: drive n1/disk2 is full")));
-  CHECK(from_older(Errc::unavailable, "n3 was removed from the cluster").is(kRemoved));
-  const char* const fenced = "n3 was removed from the cluster, or was fenced off when the metadata was recovered without it";
-  CHECK(from_older(Errc::unavailable, fenced).is(kFenced));
-  CHECK(from_older(Errc::exhausted, "the queue is full").cause().reason.empty());
-}
-
 TEST_CASE("deadlines travel as what is left, rounded up, and come back as a moment") {
   const TimePoint now = TimePoint(std::chrono::seconds(1000));
   CHECK(remaining_ms(TimePoint::max(), now) == kNoDeadline);
