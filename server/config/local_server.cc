@@ -94,7 +94,7 @@ std::optional<std::vector<std::string>> pins_of_running(const std::string& confi
   return noted_pins(host, port, server_users(config.drives), config_file.empty() ? std::vector<std::string>() : config.drives);
 }
 
-// For a server that has left no note, such as one of an earlier release.
+// For a server whose note is missing or not trusted.
 std::vector<std::string> configured_pins(const Config& config) {
   std::vector<std::string> files = config.tls_certificates, pins;
   if (const auto directory = gateway::http::Address::parse(config.acme_directory)) {

@@ -1,4 +1,4 @@
-"""The upgrade of three nodes of release 0.2.0 is finished in the console, once all of them are up."""
+"""The upgrade of three recorded nodes is finished in the console, once all of them are up."""
 
 import sys
 from pathlib import Path
@@ -22,7 +22,7 @@ def body(directory):
     run_script(first, "upgrade", complete=False)
     third.start()
     drives.wait_complete()
-    check_equal(drives.admin("upgrade", "status")["level"], 1, "the level of the recording")
+    check_equal(drives.admin("upgrade", "status")["level"], 5, "the level after the migration")
     run_script(first, "upgrade", complete=True)
     status = drives.admin("upgrade", "status")
     check_equal(status["level"], status["newestLevel"], "the level after the upgrade")

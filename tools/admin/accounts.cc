@@ -190,11 +190,6 @@ int key_create(Session& session, const std::string& tenant, const KeyWish& wish)
   request.access_key = strip(wish.access_key);
   request.secret_key = *secret;
   auto answer = call(session, doc::kCreateKey, {tenant}, request);
-  const std::string& made = answer.value.access_key;
-  if (answer.exit == Exit::ok && made != strip(wish.access_key)) {  // release 0.1.0 ignores the members that it does not know
-    (void)answer_to(session, doc::kDeleteKey, {tenant, made});
-    return session.fail(Exit::conflict, "this node runs an older version, which cannot take a given key");
-  }
   if (!session.options.json) answer.body.erase("secretKey");
   return show_lines(session, answer);
 }

@@ -178,9 +178,7 @@ int cluster_survive(Session& session, const std::string& level) {
   }
   const auto answer = call(session, doc::kGetCluster);
   const doc::Redundancy& redundancy = answer.value.redundancy;
-  if (answer.exit == Exit::ok && !redundancy.rule) {
-    return session.fail(Exit::refused, "the cluster's leader runs an earlier release, which has no such rule: upgrade it first");
-  }
+  if (answer.exit == Exit::ok && !redundancy.rule) return session.fail(invalid_answer("rule"));
   return session.show(answer, [&](const boost::json::object&) {
     const std::string data = redundancy.data.value_or(""), metadata = redundancy.metadata.value_or("");
     if (session.terminal.out_is_terminal) return rule_line(redundancy) + "data      " + data + "\nmetadata  " + metadata + "\n";

@@ -47,11 +47,9 @@ int run_doctor(Session& session, const std::vector<std::string>& ignored) {
   const WallMicros sent = session.clock.wall();
   auto answer = call(session, doc::kCheckCluster);
   const WallMicros received = session.clock.wall();
-  if (answer.exit == Exit::not_found || (answer.exit == Exit::ok && answer.value.items.empty())) {
-    answer.exit = Exit::unavailable;
-    answer.message = "this node runs an older program; upgrade it";
-  }
+  if (answer.exit == Exit::ok && answer.value.items.empty()) return session.fail(invalid_answer("items"));
   if (answer.exit != Exit::ok) {
+    if (answer.exit == Exit::not_found) answer.exit = Exit::unavailable;  // another program has the port
     answer.message = "nothing was checked: " + answer.message;
     return session.fail(answer);
   }

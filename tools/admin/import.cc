@@ -217,7 +217,7 @@ int import_start(Session& session, const ImportWish& wish) {
     const std::string text = accounts.exit == Exit::ok ? "" : accounts.message + ". For the details, repeat `start --iam`";
     const Answer noted =
         session.client.post(doc::kImportAccount.path, {{"type", "note"}, {"name", wish.remote}, {"description", text}});
-    if (noted.exit != Exit::ok && noted.exit != Exit::usage) return session.fail(noted);  // usage: an older server
+    if (noted.exit != Exit::ok) return session.fail(noted);
   }
   if (accounts.exit != Exit::ok && accounts.exit != Exit::job_failed) return session.fail(accounts);
   const int exit = show_or_await(session, wish, started, &doc::Import::last_copy);

@@ -2,7 +2,6 @@
 #include <fmt/format.h>
 
 
-#include "common/reasons.h"
 #include "common/text_file.h"
 #include "common/typed.h"
 #include "gateway/audit/chain.h"
@@ -117,33 +116,12 @@ std::string tenant_plan_text(const Session& session, const doc::TenantDestructio
   return out + destruction_text(session, {plan.keys, plan.buckets});
 }
 
-// Before the cluster's upgrade is finished. Nobody of the tenant is let in while its data goes, so that it comes to an end.
-int delete_tenant_in_steps(Session& session, const std::string& name, const std::string& confirm, BackupsWish backups) {
-  if (!is_meant(name, confirm)) return not_meant(session, name);
-  // Asked first, so that a refusal does not leave the tenant suspended.
-  const Answer allowed = answer_to(session, doc::kDestroyData, {}, {name, {}, {}, /*dry_run=*/true});
-  if (allowed.exit != Exit::ok) return session.fail(allowed);
-  const Answer suspended = answer_to(session, doc::kSuspendTenant, {name});
-  if (suspended.exit != Exit::ok) return session.fail(suspended);
-  const Reply<doc::Destruction> order = answer_to(session, doc::kDestroyData, {}, {name, {}, {}, {}});
-  const int destroyed = follow_order(session, order, backups);
-  // What operators have left to do about backups does not need the tenant.
-  if (destroyed != static_cast<int>(Exit::ok) && destroyed != static_cast<int>(Exit::job_failed)) return destroyed;
-  const int deleted = session.show(answer_to(session, doc::kDeleteTenant, {name}), [](const auto&) { return std::string(); });
-  if (deleted != static_cast<int>(Exit::ok)) return deleted;
-  // Its accounts leave the repositories only now that it is gone.
-  const int purged = backups.revoke ? purge_repositories(session, order.value.id) : deleted;
-  return purged != static_cast<int>(Exit::ok) ? purged : destroyed;
-}
-
 }  // namespace
 
 int tenant_delete_with_data(Session& session, const std::string& name, const std::string& confirm, BackupsWish backups) {
   if (const int checked = check_backups(session, backups); checked != static_cast<int>(Exit::ok)) return checked;
   const Reply<doc::TenantDestructionPlan> plan = answer_to(session, doc::kDestroyTenant, {name}, {/*dry_run=*/true});
   if (session.options.dry_run) return show(session, plan, tenant_plan_text);
-  const bool lacks_job = plan.exit == Exit::conflict || plan.reason == kUnknownRoute;
-  if (lacks_job) return delete_tenant_in_steps(session, name, confirm, backups);
   // The job of a tenant that is gone still has its receipt.
   if (plan.exit != Exit::ok && (plan.exit != Exit::not_found || confirm.empty())) return session.fail(plan);
   if (plan.exit == Exit::ok) {

@@ -99,7 +99,7 @@ Result<NodeNames> nodes_meant_by(Session& session, const std::string& typed, doc
                                           printable(typed), printable(domains.begin()->first)));
 }
 
-// Earlier releases know only "node".
+// The audit log records the member "node".
 template <class Request>
 void name_nodes(Request& request, const NodeNames& nodes) {
   if (nodes.size() == 1) request.node = nodes.front();

@@ -178,9 +178,9 @@ int compare_pages(Session& session, const ReplicationWish& wish, const doc::Repl
   for (std::uint64_t listed = 0; listed < wish.compared_max;) {
     Answer answer = call(session, doc::kCompareReplicas, {one.tenant, one.bucket}, body);
     const auto page = read_answer<doc::ReplicaComparison>(answer);
-    if (!page && answer.exit != Exit::not_found) return session.fail(answer);
-    if (!page || page->refusal) {  // an earlier release has no such route
-      session.note(fmt::format("{} was not compared: {}\n", what, printable(page ? *page->refusal : answer.message)));
+    if (!page) return session.fail(answer);
+    if (page->refusal) {
+      session.note(fmt::format("{} was not compared: {}\n", what, printable(*page->refusal)));
       return 0;
     }
     for (const std::string& key : page->undone) session.note(fmt::format("undone\t{}\n", escaped_text(key)));

@@ -1,5 +1,5 @@
 // What every command of `gabion admin` has at hand: the API, the terminal, and how the user wants to see things. The ways to
-// read JSON here give an empty value for a member that is not there, so that an older server is no reason to stop.
+// read JSON here give an empty value for a member that is not there.
 #pragma once
 
 #include <boost/json.hpp>

@@ -86,7 +86,7 @@ def certificate_files(node):
         node.works("an expired certificate")
         (note,) = node.notes()
         note.unlink()
-        node.works("the node has left no note, as an earlier release")
+        node.works("the note has been deleted")
     with node:
         check(node.notes(), "a running node has no note")
     check_equal(node.notes(), [], "the notes of a stopped node")

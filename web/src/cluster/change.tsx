@@ -34,17 +34,12 @@ function commandOf(change: Change): string {
 function PlanView({ plan }: { plan: Admin.Plan }) {
   if (plan.changesNothing) return <Notice>{t("changesNothing")}</Notice>;
   const rows: [string, (layout: Admin.Layout) => ComponentChildren][] = [
+    [t("survivesLossOf"), (layout) => <span class="cluster-wraps">{layout.survives}</span>],
+    [t("usableCapacity"), (layout) => formatBytes(layout.usableBytes)],
     [t("drivesInUse"), (layout) => formatNumber(layout.drives)],
     [t("rawCapacity"), (layout) => formatBytes(layout.capacityBytes)],
     [t("imbalance"), (layout) => formatPercent(layout.imbalance, 1)],
   ];
-  // A leader of an earlier release does not tell these.
-  if (plan.after.survives) {
-    rows.unshift(
-      [t("survivesLossOf"), (layout) => <span class="cluster-wraps">{layout.survives}</span>],
-      [t("usableCapacity"), (layout) => formatBytes(layout.usableBytes)],
-    );
-  }
   const moved = { size: formatBytes(plan.bytesToMove), time: formatDuration(Math.max(1, plan.seconds)) };
   return (
     <>

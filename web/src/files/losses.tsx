@@ -15,9 +15,9 @@ export interface Change {
   link_rules?: object;
 }
 
-/** The action itself reports a lack of rights. A bucket, or a server without disks, has nothing to lose. */
+/** The action itself reports a lack of rights. A bucket has nothing to lose. */
 function noneIfRefused(error: unknown): Disk.Losses {
-  return hasCode(error, "AccessDenied", "NoSuchDisk", "NoSuchRoute") ? { links: 0, shares: 0 } : rethrow(error);
+  return hasCode(error, "AccessDenied", "NoSuchDisk") ? { links: 0, shares: 0 } : rethrow(error);
 }
 
 const ITEMS_MAX = 10_000;

@@ -5,13 +5,13 @@ import { readBytes } from "./transfer";
 export interface Unfinished {
   bucket: string;
   isDisk: boolean;
-  /** The id of its folder on a disk. Earlier releases stored none. */
+  /** The id of its folder on a disk. A stored upload may lack it. */
   parent?: string | undefined;
   key: string;
   fingerprint: string;
   uploadId: string;
   replace: boolean;
-  /** Earlier releases stored none, and used multiples of 8 MiB. */
+  /** If absent, the parts are multiples of 8 MiB. */
   partBytes?: number;
 }
 
