@@ -64,7 +64,6 @@ std::vector<std::string> detail_lines(const json::value& folder, std::size_t lim
   std::vector<std::string> lines;
   for (const json::value& warning : folder.at("warnings").as_array()) lines.push_back("  " + std::string(warning.as_string()));
   for (const auto& [member, title] : kLists) {
-    if (!folder.as_object().contains(member)) continue;  // a daemon of an earlier release
     const json::value& list = folder.at(member);
     const std::uint64_t repeated = list.as_object().contains("also_withheld") ? number_of(list, "also_withheld") : 0;
     const std::uint64_t count = number_of(list, "count") - repeated;

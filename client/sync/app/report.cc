@@ -182,7 +182,7 @@ std::string render_last_run(const Report& report, WallMicros now) {
 std::optional<LastRun> parse_last_run(std::string_view text) {
   try {
     const json::object run = parse_message(text).value();
-    // The record of 0.4.0 lacks two lists.
+    // A stored record may lack these two lists.
     const auto if_present = [&](std::string_view list) { return run.contains(list) ? problems_of(run.at(list)) : Problems(); };
     return LastRun{run.at("ended").to_number<WallMicros>(),
                    std::string(run.at("message").as_string()),

@@ -34,17 +34,10 @@ Outcome<Request> json_request(std::string path, Access access, const json::objec
   return request;
 }
 
-// The owners come with "marks", which an earlier server refuses.
-Result<std::vector<DiskInfo>> ask_for_disks(const std::function<Outcome<json::object>(const Request&)>& send) {
+Request disks_request() {
   Request request("GET", api_path({}, "disks"), Access::none);
-  request.query["marks"] = "true";
-  Outcome<json::object> document = send(request);
-  if (!document && document.error().reason == "InvalidArgument") {
-    request.query.clear();
-    document = send(request);
-  }
-  if (!document) return Error(document.error());
-  return for_command(read_disks(*document));
+  request.query["marks"] = "true";  // for the owners
+  return request;
 }
 
 }  // namespace
@@ -55,6 +48,7 @@ struct Account::Parts {
   // Not repeated: the server may have carried it out.
   Result<json::object> post(std::string path, Access access, const json::object& body) {
     TRY(const Request request, json_request(std::move(path), access, body));
+    TRY_OK(caller.check_release());
     return for_command(caller.attempt_for_json(request));
   }
 
@@ -131,15 +125,16 @@ Result<> Account::revoke_device() {
 }
 
 Result<std::vector<DiskInfo>> Account::list_disks() {
-  return ask_for_disks([&](const Request& request) { return parts_->caller.send_for_json(request); });
+  TRY_OK(parts_->caller.check_release());
+  TRY(const json::object document, parts_->caller.send_for_json(disks_request()));
+  return for_command(read_disks(document));
 }
 
 Result<DiskInfo> Account::describe_disk(const std::string& disk) {
-  const auto attempt = [&](Request request) {
-    request.stall_timeout = std::chrono::seconds(2);
-    return parts_->caller.attempt_for_json(request);
-  };
-  TRY(const std::vector<DiskInfo> disks, ask_for_disks(attempt));
+  Request request = disks_request();
+  request.stall_timeout = std::chrono::seconds(2);
+  TRY(const json::object document, parts_->caller.attempt_for_json(request));
+  TRY(const std::vector<DiskInfo> disks, for_command(read_disks(document)));
   const auto found = std::ranges::find(disks, disk, &DiskInfo::name);
   if (found == disks.end()) return Error(Errc::not_found, "The disk is not among yours.");
   return *found;
@@ -158,6 +153,7 @@ Result<> Account::create_disk(const std::string& name) {
 }
 
 Result<DiskEntry> Account::find(const std::string& disk, const std::string& path) {
+  TRY_OK(parts_->caller.check_release());
   Request request("GET", api_path(disk, "node"), Access::read);
   request.query["path"] = path;
   TRY(const json::object document, for_command(parts_->caller.send_for_json(request)));

@@ -3,7 +3,6 @@
 
 #include "client/sync/remote/responses.h"
 #include "client/sync/remote/work.h"
-#include "common/encoding.h"
 
 namespace gabion::sync::remote {
 namespace {
@@ -46,18 +45,14 @@ struct Unanswered {
   Outcome<>* result;
 };
 
-Body batch_body(const std::vector<Unanswered>& operations, bool attaches) {
+Body batch_body(const std::vector<Unanswered>& operations) {
   json::array list;
   std::string attached;
   for (const Unanswered& operation : operations) {
     json::object& members = list.emplace_back(operation.members).get_object();
-    if (!attaches) members.erase("seen");  // the same releases lack both
-    if (operation.data && attaches) {
-      members["length"] = operation.data->size();
-      attached += *operation.data;
-    } else if (operation.data) {
-      members["data"] = base64_encode(as_bytes(*operation.data));
-    }
+    if (!operation.data) continue;
+    members["length"] = operation.data->size();
+    attached += *operation.data;
   }
   std::string text = json::serialize(json::object{{"operations", std::move(list)}});
   if (!attached.empty()) text.push_back('\0');
@@ -66,9 +61,9 @@ Body batch_body(const std::vector<Unanswered>& operations, bool attaches) {
   return body;
 }
 
-Outcome<json::object> post_batch(JobContext& context, Caller& caller, const std::vector<Unanswered>& operations, bool attaches) {
+Outcome<json::object> post_batch(JobContext& context, Caller& caller, const std::vector<Unanswered>& operations) {
   Request request("POST", api_path(context.disk, "operations"), Access::write);
-  request.body = batch_body(operations, attaches);
+  request.body = batch_body(operations);
   request.obeys_limits = true;
   request.announces_body = false;  // the server reads a batch before it refuses any of it
   std::uint64_t sent = 0;
@@ -79,15 +74,13 @@ Outcome<json::object> post_batch(JobContext& context, Caller& caller, const std:
     context.pace.note_success(sent, context.upstream.clock.now() - began);
   } else if (document.error().is_of_network()) {
     context.pace.note_break(sent);
-  } else if (attaches && (document.error().reason == "MalformedJSON" || document.error().reason == "InvalidArgument")) {
-    return post_batch(context, caller, operations, false);  // during an upgrade, this node may be of an older release
   }
   return document;
 }
 
 // Sends the operations once, and leaves those that failed transiently.
 Outcome<> attempt_operations(JobContext& context, Caller& caller, std::vector<Unanswered>& operations) {
-  TRY(const json::object document, post_batch(context, caller, operations, context.upstream.facts.get().has_lean_uploads));
+  TRY(const json::object document, post_batch(context, caller, operations));
   TRY(auto results, read_results(document, operations.size()));
   for (std::size_t i = 0; i < results.size(); ++i) *operations[i].result = std::move(results[i]);
   const auto is_final = [](const Unanswered& each) { return each.result->has_value() || !each.result->error().is_transient; };

@@ -13,6 +13,7 @@ constexpr Duration kOutage = std::chrono::seconds(3);
 constexpr Duration kFirstPause = std::chrono::milliseconds(200);
 constexpr int kPauseGrowth = 3;
 constexpr Duration kRetryTimeMax = std::chrono::seconds(15);
+constexpr std::chrono::seconds kReleaseCheckStall(30);
 constexpr WallMicros kIdleSocketMicros = 60'000'000;
 
 // The value of the first attempt that succeeds.
@@ -128,6 +129,20 @@ Outcome<> Caller::retry(const std::function<Outcome<>()>& work) {
     }
     if (!connection_.sleep(pause)) return interrupted();
   }
+}
+
+// Servers do not state their release. The route "losses" exists from 0.6.0 on, and takes only POST. A server rejects the wrong
+// method or an unknown route before it looks at the caller or the disk, so this request needs no key and is not billed.
+Outcome<> Caller::check_release() {
+  if (upstream_.is_release_checked) return {};
+  Request request("GET", api_path("-", "losses"), Access::none);
+  request.stall_timeout = kReleaseCheckStall;
+  if (const auto response = send_for_json(request); !response) {
+    const Failure& failure = response.error();
+    if (failure.code == Errc::unavailable || failure.code == Errc::cancelled) return failure;
+  }
+  upstream_.is_release_checked = true;
+  return {};
 }
 
 Outcome<Response> Caller::send(const Request& request) {

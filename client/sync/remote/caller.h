@@ -45,6 +45,7 @@ struct Upstream {
   Reachability reachability{clock};
   std::atomic<std::int64_t> clock_lead_us = 0;  // of the server, once it has refused a request for its time
   std::atomic<std::uint64_t> broken_connections = 0;
+  std::atomic<bool> is_release_checked = false;
   ServerFacts facts{};
 };
 
@@ -63,6 +64,9 @@ class Caller {
   Outcome<Response> attempt(const Request& request);
   // Calls `work` again after a pause while it fails transiently, up to `retries` times in a row without progress.
   Outcome<> retry(const std::function<Outcome<>()>& work);
+
+  // Fails if the server is too old for this client, or cannot be reached. Sends no request once it has passed for this upstream.
+  Outcome<> check_release();
 
   // These retry. The last two also find a failure that follows the status 200.
   Outcome<Response> send(const Request& request);

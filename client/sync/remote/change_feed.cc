@@ -31,7 +31,7 @@ Outcome<std::optional<RestorePoint>> ask_restore_point(Caller& caller, std::stri
   std::optional<RestorePoint> point;
   if (document) {
     TRY(point, read_restore_point(*document));
-  } else if (document.error().reason != "ForeignCursor" && document.error().reason != "NoSuchRoute") {
+  } else if (document.error().reason != "ForeignCursor") {
     return document.error();
   }
   return point;
@@ -83,6 +83,7 @@ Request ChangeFeed::feed_request(std::string_view route) const {
 }
 
 Result<ListingPage> ChangeFeed::list(const std::string& page) {
+  TRY_OK(check_release());
   Request request = feed_request("nodes");
   if (!page.empty()) request.query["page"] = page;
   const auto document = reader_.send_for_json(request);
@@ -93,6 +94,7 @@ Result<ListingPage> ChangeFeed::list(const std::string& page) {
 }
 
 Result<FeedPage> ChangeFeed::changes(const std::string& cursor) {
+  TRY_OK(check_release());
   Request request = feed_request("changes");
   request.query["cursor"] = cursor;
   const auto document = reader_.send_for_json(request);
@@ -111,6 +113,11 @@ Result<FeedPage> ChangeFeed::read_refusal(const std::string& cursor, const Failu
   auto page = explain_refused_cursor(reader_, disk_, cursor, failure);
   if (!page) return feed_error(page.error());
   return *std::move(page);
+}
+
+Result<> ChangeFeed::check_release() {
+  const Outcome<> checked = reader_.check_release();
+  return checked ? Result<>() : feed_error(checked.error());
 }
 
 Result<std::optional<RestorePoint>> ChangeFeed::restore_point(const std::string& cursor) {
@@ -166,12 +173,10 @@ Result<> ChangeFeed::send_approval(const std::string& approval) {
   Request request("POST", api_path(disk_, "approvals"), Access::read);
   request.body = Body(json::serialize(json::object{{"approval", base64_encode(as_bytes(approval))}}));
   const auto sent = reader_.send_for_json(request);
-  // A server that lacks the route is not asked again.
-  if (sent || sent.error().reason == "NoSuchRoute") return {};
-  return feed_error(sent.error());
+  return sent ? Result<>() : feed_error(sent.error());
 }
 
-// An older server refuses the operation, and the feed tells if the folder is gone.
+// A refusal is harmless: the feed tells if the folder is gone.
 Result<> ChangeFeed::keep_folder(const std::string& id) {
   Request request("POST", api_path(disk_, "operations"), Access::read);
   json::array operations;

@@ -43,6 +43,8 @@ class ChangeFeed final : public Feed {
 
  private:
   Result<FeedPage> read_refusal(const std::string& cursor, const Failure& failure);
+  // The engine acts only on what it has read from the feed, so nothing is synced with a server that fails this.
+  Result<> check_release();
   Request feed_request(std::string_view route) const;
   // Whether there are changes after the cursor.
   Outcome<bool> poll(const std::string& cursor, bool waits);

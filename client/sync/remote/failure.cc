@@ -17,7 +17,7 @@ struct Meaning {
 };
 
 constexpr std::string_view kDiskGone = "The disk or shared folder does not exist on the server, or is no longer shared with you.";
-constexpr std::string_view kNoDiskApi = "This server has no disk API that the client knows. Upgrade the server.";
+constexpr std::string_view kServerTooOld = "gabion-sync needs a Gabion server of release 0.6.0 or later. Upgrade the server.";
 constexpr std::string_view kTemporaryKey = "The temporary credentials have expired or are not valid.";
 constexpr std::string_view kNodeGone = "The file or folder does not exist on the server.";
 
@@ -32,8 +32,8 @@ constexpr Meaning kMeanings[] = {
     {"NoSuchDisk", Errc::not_found, kDiskGone},
     {"NoSuchBucket", Errc::not_found, kDiskGone},
     {"NoSuchDevice", Errc::not_found, "The access key is not that of a device."},
-    {"NoSuchRoute", Errc::unavailable, kNoDiskApi},
-    {"InvalidBucketName", Errc::unavailable, kNoDiskApi},
+    {"NoSuchRoute", Errc::unavailable, kServerTooOld},
+    {"InvalidBucketName", Errc::unavailable, kServerTooOld},
     {"QuotaExceeded", Errc::exhausted,
      "The quota on the server has too little room for this file. A changed file needs room for a whole new version. Free some "
      "space in the web application, under My account, Storage; or ask for a larger quota."},

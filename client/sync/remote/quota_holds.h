@@ -1,5 +1,5 @@
-// A multipart upload may learn only on its way that the quota is too small: other writes took the room, or an older server
-// ignored its size. It then gives its parts up so that other files still fit.
+// A multipart upload may learn only on its way that the quota is too small, because other writes took the room. It then gives
+// its parts up so that other files still fit.
 // QuotaHolds keeps it from starting again so soon that it would take more than a tenth of the bandwidth. Thread-safe.
 #pragma once
 

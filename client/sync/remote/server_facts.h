@@ -15,8 +15,6 @@ class ServerFacts {
     WallMicros time = 0;  // at the last response
     std::optional<bool> is_read_only;
     bool is_account_read_only = false;
-    // The release that states the access also takes staged uploads, and batches without base64.
-    bool has_lean_uploads = false;
   };
 
   // A long poll states the access as it was when the request `began`.
@@ -27,7 +25,6 @@ class ServerFacts {
     access_at_ = began;
     known_.is_read_only = response.access == "read";
     known_.is_account_read_only = response.account == "read-only";
-    known_.has_lean_uploads = true;
   }
 
   Known get() const {

@@ -17,10 +17,9 @@ class StagedUpload {
     Outcome<> sent = resume();
     if (sent) sent = send();
     if (!sent && has_staged_) {
-      // Staged bytes count toward the quota until the end, need the right to read, and are unknown to a node of an older release.
+      // Staged bytes count toward the quota until the end, and need the right to read.
       const std::string& reason = sent.error().reason;
-      const bool may_work_whole = reason == "QuotaExceeded" || reason == "AccessDenied" || reason == "InvalidArgument";
-      if (may_work_whole) {
+      if (reason == "QuotaExceeded" || reason == "AccessDenied") {
         discard();
         context_.pace.exempt(work_.job.node);
         sent = send();
@@ -33,7 +32,7 @@ class StagedUpload {
   }
 
  private:
-  bool may_stage() const { return context_.upstream.facts.get().has_lean_uploads && !context_.pace.is_exempt(work_.job.node); }
+  bool may_stage() const { return !context_.pace.is_exempt(work_.job.node); }
   std::uint64_t bytes_left() const { return delta_.body.size() - staged_; }
 
   void discard() {

@@ -42,7 +42,7 @@ PRAGMA user_version = 1;
 COMMIT;
 )";
 
-// Only a hint, as earlier releases do not maintain it.
+// Only a hint: a stored database may lack rows, or have outdated ones.
 constexpr const char* kDigestSchema =
     "CREATE TABLE digest(key INTEGER PRIMARY KEY, value BLOB NOT NULL); CREATE INDEX digest_value ON digest(value);";
 

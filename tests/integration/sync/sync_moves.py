@@ -198,7 +198,7 @@ def named_key(scene):
 
 
 def server_refuses(scene):
-    """As 0.4.0 does, which takes only ids. The files are uploaded instead."""
+    """The files are uploaded instead."""
     def refuse(exchange):
         if exchange.target.endswith("/moves"):
             error = {"error": {"code": "InvalidArgument", "message": "Not an id."}}

@@ -70,7 +70,8 @@ def rights_and_quota(directory, tenant, disk):
 def proxies(directory, _tenant, disk):
     with Meddler(disk.s3.port) as proxy:
         variable = {"http_proxy": proxy.url}
-        cases = [(variable, "", 1), ({**variable, "no_proxy": "127.0.0.1"}, "", 0), (variable, "none", 0), ({}, proxy.url, 1)]
+        # The listing, and the check of the server's release.
+        cases = [(variable, "", 2), ({**variable, "no_proxy": "127.0.0.1"}, "", 0), (variable, "none", 0), ({}, proxy.url, 2)]
         for environment, setting, count in cases:
             proxy.requests.clear()
             with Driver(directory, disk, environment, proxy=setting) as driver:

@@ -17,6 +17,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from disk_api import DiskApi, parsed
 from disk_tenant import Tenant, succeeds
+from meddler import Exchange, Meddler
 from outcome import can_mount, check, check_equal, need, wait_until
 from relay import Relay
 from server import ROOT, Server, free_port
@@ -406,6 +407,8 @@ class MockServer(http.server.ThreadingHTTPServer):
             return self.listing
         if route == "changes" and self.is_expired:
             return 410, b'{"error": {"code": "CursorExpired", "message": "Expired."}}'
+        if route == "losses":
+            return 405, b'{"error": {"code": "MethodNotAllowed", "message": "This route takes POST."}}'
         documents = {"node": {"id": "root", "name": "", "kind": "folder", "path": ""},
                      "nodes": {"nodes": self.nodes, "cursor": "1"}, "changes": {"changes": [], "cursor": "1", "more": False}}
         return 200, json.dumps(documents[route]).encode() if route else self.CONTENT
@@ -443,6 +446,35 @@ def hostile_server(scene):
         laptop.sync(code=9)
         check_equal(laptop.tree(), {"good": mock.CONTENT}, f"the folder after the listing {mock.listing}"[:100])
     mock.shutdown()
+
+
+def server_too_old(scene):
+    def as_release_0_5(exchange):
+        if exchange.target.endswith("/losses"):
+            error = {"error": {"code": "NoSuchRoute", "message": "The disk API has no such route."}}
+            exchange.respond(404, {"Content-Type": "application/json"}, json.dumps(error).encode())
+        else:
+            exchange.forward()
+
+    needed, newcomer = "release 0.6.0 or later", scene.bare_computer("newcomer")
+    with Meddler(scene.server.port) as proxy:
+        laptop = scene.computer("laptop", proxy.url)
+        laptop.write({"kept": b"kept"})
+        laptop.sync()
+        laptop.write({"local": b"local"})
+        scene.disk.put("remote", b"remote")
+        proxy.rule = as_release_0_5
+        proxy.requests.clear()
+        laptop.says(needed, "run", "--once", code=9)
+        laptop.says(needed, "login", proxy.url, "--user", "acme/alice", stdin="password\n", code=9)
+        output = newcomer.add(f"{proxy.url}/another", scene.tenant.root, "--create", code=9)
+        check(needed in output, f"add does not name the release: {output}")
+        check_equal([line for line in proxy.requests if not line.startswith("GET ")], [], "the changes sent to an old server")
+        check_same_tree(laptop.tree(), {"kept": b"kept", "local": b"local"}, "the folder of an old server")
+
+        proxy.rule = Exchange.forward
+        laptop.sync()
+        check_both(scene, laptop, {"kept": b"kept", "local": b"local", "remote": b"remote"}, "after the server's upgrade")
 
 
 def rules_come_first(scene):
@@ -498,7 +530,7 @@ def login_to_another_tenant(scene):
 CASES = [rules_come_first, filed_before_its_folder_was_deleted, login_to_another_tenant, missing_folder, unreadable_folder,
          unmounted_and_full_drive, lost_or_damaged_database, database_fails_while_running, restored_server, disk_made_again,
          feed_of_destroyed_disk, refused_download, trash_gives_way, mass_deletion, full_quota, revoked_key, server_away,
-         hostile_server, older_files_unpacked, first_sync_of_an_old_copy]
+         hostile_server, server_too_old, older_files_unpacked, first_sync_of_an_old_copy]
 
 
 if __name__ == "__main__":

@@ -131,7 +131,7 @@ def large_file(directory, disk):
     data, folder = noise(3, PART + 6 * MIB), disk.mkdir("folder")["node"]
     with Meddler(disk.s3.port) as proxy, Driver(directory, disk, proxy=proxy.url) as driver:
         job = driver.upload("large", data)
-        proxy.rule = lambda exchange: driver.kill() if "partNumber=2" in exchange.target else exchange.forward()
+        proxy.rule = lambda exchange: driver.kill() if exchange.body == data[PART:] else exchange.forward()
         driver.start(job)
         driver.process.wait(PATIENCE)
     with Driver(directory, disk) as driver:
@@ -171,11 +171,11 @@ def changed_and_abandoned(directory, disk):
                 file.write(b"!")
             driver.ask("limit")
             check_equal((driver.result(key).get("error"), disk.walk()), ("conflict", {}), "a file that changes on its way")
-        check_equal(unfinished_uploads(disk), 1, "the uploads that can be resumed")
+        check_equal(unfinished_uploads(disk), 2, "the uploads that can be resumed: the file's, and that of its staged pieces")
         driver.ask("limit", up=100 * KIB)
         driver.start(driver.upload("file", None) | {"node": job["node"]})
         wait_for_progress(driver, 1)
-        check_equal(unfinished_uploads(disk), 1, "the uploads after other content took the place of the first")
+        check_equal(unfinished_uploads(disk), 2, "the uploads after other content took the place of the first")
     with Driver(directory, disk, abandon_ms=200) as driver:
         wait_until(lambda: unfinished_uploads(disk) == 0, PATIENCE, "the abandoned upload is aborted")
         wait_until(lambda: not list((driver.state / "uploads").iterdir()), PATIENCE, "the abandoned upload is forgotten")

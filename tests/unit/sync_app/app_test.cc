@@ -160,11 +160,10 @@ TEST_CASE("the status says what a folder waits for, and shows each item once") {
   CHECK(summary() == "held: Waiting for your decision on 200 changes.");
 }
 
-TEST_CASE("the last run and the status of 0.4.0 are understood") {
+TEST_CASE("a stored last run without the lists of withheld and waiting items is understood") {
   Report report;
   report.last_run = parse_last_run(R"({"ended": 1, "message": "", "unsyncable": {"count": 0, "first": []},
                                       "failures": {"count": 1, "first": [{"path": "a", "reason": "b"}]}})");
-  boost::json::object folder = folder_json({}, report, State::off);
-  for (const char* list : {"withheld", "waiting"}) CHECK(folder.erase(list) == 1);
+  const boost::json::object folder = folder_json({}, report, State::off);
   CHECK(detail_lines(folder, 10) == std::vector<std::string>{"  Failed (1):", "    a: b"});
 }

@@ -111,11 +111,10 @@ Result<Exit> show_status(const Profile& profile, const Arguments& arguments) {
   bool asks_server = settings.has_value();  // until it has failed once
   if (status.at("folders").as_array().empty()) print_line(no_folders().message);
   for (const json::value& folder : status.at("folders").as_array()) {
-    // A daemon of an earlier release does not tell the direction.
-    const std::string direction = folder.as_object().contains("direction") ? text_of(folder, "direction") : "";
+    const std::string direction = text_of(folder, "direction");
     const std::string_view arrow = direction == "download-only" ? "<-" : direction.ends_with("-only") ? "->" : "<->";
     const std::string url = text_of(folder, "url");
-    const std::string label = folder.as_object().contains("label") ? quoted_label(url, text_of(folder, "label")) : "";
+    const std::string label = quoted_label(url, text_of(folder, "label"));
     print_line(fmt::format("{} {} {}{}", text_of(folder, "path"), arrow, url, label));
     print_line("  " + text_of(folder, "message"));
     if (text_of(folder, "state") == "stopped")

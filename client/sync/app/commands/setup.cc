@@ -273,7 +273,7 @@ Result<Exit> set_paused(const Profile& profile, const Arguments& arguments, bool
   return Exit::done;
 }
 
-// Returns the arguments that named any. A daemon of an earlier release withholds nothing, and refuses the request.
+// Returns the arguments that named any.
 Result<std::set<std::string>> release_withheld(const Profile& profile, const Arguments& arguments) {
   TRY(const Settings settings, profile.load());
   std::set<std::string> released;
