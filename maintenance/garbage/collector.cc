@@ -70,7 +70,7 @@ task<Result<std::uint64_t>> Collector::run_once(Context ctx) {
     co_return discarded;
   }
   Result<void> tracked;
-  if (collects_here() && table_.has_links() && table_.was_split() && !table_.state.has_tracking()) {
+  if (collects_here() && table_.was_split() && !table_.state.has_tracking()) {
     tracked = co_await begin_tracking(ctx, core_.deps.metadata, table_);
   }
   co_await drop_slices(ctx);
@@ -86,7 +86,7 @@ task<Result<std::uint64_t>> Collector::run_once(Context ctx) {
 
 // Only the leader of group 0 knows that a drive is full.
 std::vector<metadata::GroupId> Collector::own_groups() const {
-  if (!options_.led_groups || !table_.has_links() || is_full()) {
+  if (!options_.led_groups || is_full()) {
     return collects_here() ? table_.groups : std::vector<metadata::GroupId>();
   }
   auto led = options_.led_groups();
@@ -131,7 +131,7 @@ task<Result<void>> Collector::end_abandoned(Context ctx) {
 
 task<std::vector<metadata::GroupId>> Collector::read_backlog(Context ctx) {
   std::vector<metadata::GroupId> with_slices;
-  if (!table_.has_links() || !table_.was_split()) {
+  if (!table_.was_split()) {
     const auto known = co_await core_.deps.metadata.statistics(ctx);
     if (known) backlog_.set(static_cast<std::int64_t>(known->doomed_pending));
     co_return known && known->slices_pending != 0 ? table_.groups : with_slices;

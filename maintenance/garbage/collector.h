@@ -43,7 +43,7 @@ class Collector final : public Periodic {
     // they tell after the call began. Empty: it does, and there are none.
     std::function<bool()> collects_here = {};
     std::function<task<Result<std::vector<metadata::ManifestId>>>(Context)> pinned_elsewhere = {};
-    // Without it, below kLevelLinks and while a drive is full, the leader of group 0 collects every group.
+    // Without it, and while a drive is full, the leader of group 0 collects every group.
     std::function<std::vector<metadata::GroupId>()> led_groups = {};
     // Each tier has a collector of its own, which takes only that tier's entries, so that a slow remote delays nothing else.
     std::uint64_t tier = 0;

@@ -8,7 +8,6 @@
 #include "metadata/cluster/each_group.h"
 #include "metadata/cluster/edit_state.h"
 #include "metadata/every_group.h"
-#include "metadata/level.h"
 #include "metadata/loans.h"
 #include "metadata/sharing.pb.h"
 
@@ -92,7 +91,7 @@ class HolderSearch {
   }
 
   task<Result<void>> run() {
-    if (needs_.table.has_links()) co_await ask_own_groups(&HolderSearch::take_own_links);
+    co_await ask_own_groups(&HolderSearch::take_own_links);
     for (HolderWalk& walk : walks_) {
       walk.asks_all = walk.asks_all || !is_tracked(walk.entry->contents, needs_.table.state);
       if (!walk.asks_others() || planted(Bug::collect_shared)) walk.close(GcVerdict::erase);
@@ -246,32 +245,9 @@ class HolderSearch {
       if (result.outcome() != metadata::APPLIED) co_return Error(Errc::unavailable, "it cannot reject late copies now");
       fenced_.insert(group);
     }
-    if (!needs_.table.has_links()) co_return co_await read_without_links(group, std::move(ids));
     metadata::SharingRequest request;
     request.mutable_contents()->Add(ids.begin(), ids.end());
     co_return co_await needs_.metadata.sharing(ctx_, group, std::move(request));
-  }
-
-  // With the reads that every release serves. First the live manifests and then the queue: contents move in that direction.
-  task<Result<SharingPage>> read_without_links(GroupId group, std::vector<ManifestId> ids) {
-    CO_TRY(const auto live, co_await needs_.metadata.live_manifests(ctx_, group, ids));
-    SharingPage page;
-    std::vector<metadata::Doomed> queue;
-    bool is_at_end = false;
-    for (const ManifestId id : ids) {
-      const bool is_live = std::ranges::binary_search(live, id);
-      if (!is_live && !is_at_end && (queue.empty() || queue.back().manifest() < id)) {
-        CO_TRY(queue, co_await needs_.metadata.doomed(ctx_, group, id - 1, needs_.page_size));
-        is_at_end = queue.empty();
-      }
-      const auto entry = std::ranges::lower_bound(queue, id, {}, &metadata::Doomed::manifest);
-      if (!is_live && (entry == queue.end() || entry->manifest() != id)) continue;
-      Holding& holding = *page.add_holdings();
-      holding.set_contents(id);
-      holding.set_kind(is_live ? Holding::LIVE : Holding::QUEUED);
-      if (!is_live) holding.set_doomed_us(entry->doomed_us());
-    }
-    co_return page;
   }
 
   const Context ctx_;
@@ -308,8 +284,6 @@ task<Result<GroupTable>> GroupTable::read(Context ctx, metadata::Metadata& metad
   if (current) table.state = std::move(current->state);
   co_return table;
 }
-
-bool GroupTable::has_links() const { return state.level() >= metadata::kLevelLinks; }
 
 task<Result<void>> find_holders(Context ctx, HolderSearchNeeds needs, std::vector<GcCandidate*> candidates) {
   if (!needs.table.was_split()) {

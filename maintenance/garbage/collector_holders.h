@@ -32,7 +32,6 @@ struct GroupTable {
 
   static task<Result<GroupTable>> read(Context ctx, metadata::Metadata& metadata);
   bool was_split() const { return groups.size() > 1 || state.last_group() != 0; }
-  bool has_links() const;
 };
 
 enum class GcVerdict {
@@ -67,7 +66,7 @@ struct HolderSearchNeeds {
 
 task<Result<void>> find_holders(Context ctx, HolderSearchNeeds needs, std::vector<GcCandidate*> candidates);
 
-// Sets ClusterState.tracking in a cluster that was split below kLevelLinks. It needs every group.
+// Sets ClusterState.tracking in a cluster that was split before its groups recorded links. It needs every group.
 task<Result<void>> begin_tracking(Context ctx, metadata::Metadata& metadata, const GroupTable& table);
 
 }  // namespace gabion::gateway::data

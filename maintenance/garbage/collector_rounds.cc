@@ -5,7 +5,6 @@
 //   2. all nodes report their readers     4. the drives erase
 #include <algorithm>
 #include <map>
-#include <unordered_set>
 #include <utility>
 
 #include "common/for_each_index.h"
@@ -70,7 +69,6 @@ struct Collector::Batch {
   metadata::GroupId group = 0;
   std::vector<QueueEntry> entries;  // ascending; until decide()
   std::size_t block_count = 0;
-  bool has_links = false;  // the cluster was at kLevelLinks when they were judged
   // What decide() makes of them.
   std::vector<ManifestId> dead;
   std::vector<GcCandidate> living;
@@ -93,9 +91,6 @@ struct Collector::Pass {
   ManifestId after = 0;     // everything up to here was read
   Duration grace{}, shared_grace{};
   bool skip_tried = false;  // entries that an earlier pass confirmed
-  // The entries of the two rounds in work, below kLevelLinks. There the order of entries does not hold for a delayed deletion, so
-  // contents are in work for one group at a time.
-  std::unordered_set<ManifestId> erasing, preparing;
   bool has_released = false, waits_for_older = false;
   std::uint64_t erased = 0;
   std::int64_t lag_seconds = 0;
@@ -122,7 +117,6 @@ task<Result<void>> Collector::run_pass(Context ctx, Pass& pass) {
   while (!stopping() && !own_groups().empty()) {
     Round next;
     const std::uint64_t erased_before = pass.erased;
-    pass.erasing = std::exchange(pass.preparing, {});
     std::vector<task<Result<void>>> stages;
     if (!ready.batches.empty()) stages.push_back(erase_round(ctx, pass, ready));
     if (pass.current < pass.groups.size()) stages.push_back(prepare_round(ctx, pass, next));
@@ -156,7 +150,7 @@ task<void> Collector::read_round(Context ctx, Pass& pass, Round& round) {
   const std::size_t page_size = std::min(commands_at_once_, kBatchesPerPageMax) * options_.batch;
   const Duration longest = is_full() ? kGraceWhenFull : Duration::max();
   pass.shared_grace = std::min(std::max(options_.grace, kSharedGraceMin), longest);
-  pass.grace = table_.was_split() && !table_.has_links() ? pass.shared_grace : std::min(options_.grace, longest);
+  pass.grace = std::min(options_.grace, longest);
   const auto own = own_groups();
   for (; pass.current < pass.groups.size(); ++pass.current, pass.after = 0) {
     const metadata::GroupId group = pass.groups[pass.current];
@@ -189,7 +183,6 @@ bool Collector::take_page(Pass& pass, Round& round, const std::vector<metadata::
     const Batch* const last = round.batches.empty() ? nullptr : &round.batches.back();
     const bool needs_batch = last == nullptr || last->group != group || fills(1, last->entries.size(), last->block_count);
     if (needs_batch && fills(options_.round_batches, round.entries, round.blocks)) return false;
-    if (pass.erasing.contains(doomed.manifest()) || pass.preparing.contains(doomed.manifest())) return false;
     pass.after = doomed.manifest();
     // An entry that outlived its first attempt is most likely shared. It is not read again until that can be decided.
     const bool was_tried = doomed.confirmed() && table_.was_split();
@@ -204,7 +197,6 @@ bool Collector::take_page(Pass& pass, Round& round, const std::vector<metadata::
     batch.entries.push_back(queue_entry(doomed));
     batch.block_count += batch.entries.back().blocks.size();
     batch.entries.back().group = group;
-    if (!table_.has_links()) pass.preparing.insert(doomed.manifest());
     ++round.entries;
     round.blocks += batch.entries.back().blocks.size();
   }
@@ -249,19 +241,12 @@ task<Result<void>> Collector::judge_round(Context ctx, const Pass& pass, Round& 
       if (entry.is_confirmed) confirmed.push_back(&entry);
     }
   }
-  const WallMicros began = core_.deps.clock.wall();
   CO_TRY(const auto table, co_await GroupTable::read(ctx, core_.deps.metadata));
-  for (Batch& batch : round.batches) batch.has_links = table.has_links();
   const WallMicros now = core_.deps.clock.believed(), due = now - std::min(now, wall_span(pass.shared_grace));
   const auto is_stopping = [this] { return stopping(); };
   const WallMicros moved_due = now - std::min(now, wall_span(options_.moved_grace));
   const HolderSearchNeeds needs{core_.deps.metadata, table, failures_, due, moved_due, options_.batch, is_stopping};
-  CO_CHECK(co_await find_holders(ctx, needs, std::move(confirmed)));
-  // The collector of an earlier release drops an entry after its grace period without waiting for older ones.
-  if (table.was_split() && !table.has_links() && core_.deps.clock.wall() - began > wall_span(pass.shared_grace) / 2) {
-    co_return Error(Errc::unavailable, "the metadata groups took too long to report their references");
-  }
-  co_return Result<void>();
+  co_return co_await find_holders(ctx, needs, std::move(confirmed));
 }
 
 void Collector::decide(Pass& pass, Batch& batch, const std::vector<ManifestId>& pinned_elsewhere) {
@@ -347,13 +332,8 @@ task<Result<void>> Collector::finish_batch(Context ctx, Pass& pass, Batch& batch
   if (batch.dead.empty() && batch.living.empty()) co_return Result<void>();
   metadata::Command command;
   metadata::FinishDoomed& finish = *command.mutable_finish_doomed();
-  (batch.has_links ? finish.mutable_erased() : finish.mutable_manifests())->Add(batch.dead.begin(), batch.dead.end());
-  for (const GcCandidate& entry : batch.living) {
-    if (batch.has_links)
-      *finish.add_released() = release_of(entry);
-    else
-      finish.add_manifests(entry.contents);
-  }
+  finish.mutable_erased()->Add(batch.dead.begin(), batch.dead.end());
+  for (const GcCandidate& entry : batch.living) *finish.add_released() = release_of(entry);
   CO_CHECK(co_await repeat_in(ctx, batch.group, std::move(command)));
   erased_entries_.add(batch.dead.size());
   pass.erased += batch.dead.size();
