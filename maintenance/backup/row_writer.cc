@@ -168,7 +168,7 @@ task<Result<RowWriter::Described>> RowWriter::describe(const gateway::upkeep::Fe
   co_return out;
 }
 
-// Earlier releases stored long extents whole, and those are not stored again.
+// A repository may hold long extents whole, and those are not stored again.
 task<Result<void>> RowWriter::split_extents(repository::Row& row) {
   const auto is_long = [](const repository::Extent& extent) { return extent.length() > repository::kResumedExtentBytes; };
   if (std::ranges::none_of(row.extents(), is_long)) co_return Result<void>();

@@ -10,7 +10,6 @@
 #include "maintenance/backup/passphrases.h"
 #include "maintenance/backup/repository/latest.h"
 #include "maintenance/backup/repository/repair.h"
-#include "metadata/level.h"
 
 namespace gabion::backup {
 namespace {
@@ -80,9 +79,7 @@ task<Result<void>> Surveyor::survey() {
   failed_opens_ = opened ? 0 : failed_opens_ + 1;
   CO_TRY(repository::Repository repository, std::move(opened));
   CO_TRY(const auto changed, co_await changed_buckets());
-  CO_TRY(auto existing, co_await work_.metadata.buckets(work_.soon()));
-  CO_TRY(const auto cluster, co_await work_.metadata.cluster_state(work_.soon()));
-  if (cluster.state.level() < metadata::kLevelHosting) std::erase_if(existing, repository::is_usage_history);
+  CO_TRY(const auto existing, co_await work_.metadata.buckets(work_.soon()));
   CO_CHECK(co_await claim_.keep(repository));
   const std::string earlier_snapshot = saved_configuration_;
   CO_CHECK(co_await save_configuration(repository));

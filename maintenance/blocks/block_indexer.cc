@@ -6,7 +6,6 @@
 #include "common/log.h"
 #include "gateway/data/group_walk.h"
 #include "metadata/block_index.pb.h"
-#include "metadata/level.h"
 
 namespace gabion::gateway::data {
 namespace {
@@ -91,8 +90,6 @@ task<Result<void>> BlockIndexer::step(Context ctx) {
 }
 
 task<Result<void>> BlockIndexer::set_alarm(Context ctx, std::string message) {
-  CO_TRY(const auto current, co_await metadata_.cluster_state(lagging(ctx)));
-  if (current.state.level() < metadata::kLevelIndexedScrub) co_return Result<void>();
   const std::string key(kIndexAlarmRecord);
   CO_TRY(const auto stored, co_await alarms_.read<IndexAlarm>(ctx, key));
   if (message == (stored.empty() ? std::string() : stored.front().value.message())) co_return Result<void>();
@@ -105,7 +102,7 @@ task<Result<void>> BlockIndexer::set_alarm(Context ctx, std::string message) {
 task<Result<bool>> BlockIndexer::may_work(Context ctx) {
   if (stopping() || !leads_()) co_return false;
   CO_TRY(const auto current, co_await metadata_.cluster_state(lagging(ctx)));
-  co_return current.state.level() >= metadata::kLevelBlockIndex && !current.state.background().paused();
+  co_return !current.state.background().paused();
 }
 
 task<Result<bool>> BlockIndexer::index_all(Context ctx) {

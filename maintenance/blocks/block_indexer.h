@@ -1,4 +1,4 @@
-// BlockIndexer completes the block index of every group after an upgrade to kLevelBlockIndex. It works on the leader of group 0.
+// BlockIndexer completes the block index of every group that has manifests without rows in it. It works on the leader of group 0.
 // It retries a pass that has stopped at a damaged row, and keeps an alarm in group 0 meanwhile.
 // The groups store the progress, so another leader continues it. Thread-safe. Call stop() before destruction.
 #pragma once
@@ -26,7 +26,7 @@ struct IndexRewrite {
   Share share;
   std::function<task<bool>()> may_continue;
 };
-// From kLevelIndexedScrub on. Has every group write its index again, once for all workers of a job, so that no row is missing.
+// Has every group write its index again, once for all workers of a job, so that no row is missing.
 // Returns the groups that cannot, because their drives are full or a row is damaged.
 task<Result<std::set<metadata::GroupId>>> rewrite_block_index(Context ctx, IndexRewrite rewrite);
 

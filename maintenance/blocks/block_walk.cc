@@ -62,21 +62,20 @@ task<Result<BlockWalk::Page>> BlockWalk::read_index(Context ctx) {
   request.set_epoch(query_.epoch);
   request.set_describe(query_.kind == BlockQuery::Kind::live);
   request.set_limit(request.describe() ? kDescribedPerPage : kBlockIdsPerPage);
-  const auto read = co_await metadata_.blocks(ctx, group_, std::move(request));
-  if (!read && read.error().code != Errc::invalid) co_return read.error();
-  if (!read || !read->usable() || query_.in_order) {
-    if (read && read->usable()) newest_ = read->newest_manifest();
+  CO_TRY(const auto read, co_await metadata_.blocks(ctx, group_, std::move(request)));
+  if (!read.usable() || query_.in_order) {
+    if (read.usable()) newest_ = read.newest_manifest();
     source_ = Source::manifests;
     co_return co_await scan_manifests(ctx);
   }
-  if (!covered_) covered_ = read->newest_manifest();
+  if (!covered_) covered_ = read.newest_manifest();
   Page page;
-  std::string_view codes = read->codes();
-  for (const std::string& id : read->ids()) {
+  std::string_view codes = read.codes();
+  for (const std::string& id : read.ids()) {
     CO_CHECK(add_id(id, page, codes.substr(0, kBlockCodeSize)));
     codes.remove_prefix(std::min(codes.size(), kBlockCodeSize));
   }
-  for (const metadata::BlockPage::Described& each : read->blocks()) {
+  for (const metadata::BlockPage::Described& each : read.blocks()) {
     if (each.excerpt().blocks_size() != 1) co_return Error(Errc::corrupt, "the block index sent an entry without a block");
     auto block = block_ref(each.excerpt(), each.manifest(), 0);
     if (!block) continue;
@@ -84,7 +83,7 @@ task<Result<BlockWalk::Page>> BlockWalk::read_index(Context ctx) {
     page.found.push_back({*block, each.excerpt().size()});
   }
   page.entries = page.found.size();
-  if (!read->next().empty()) lanes_.push_back({lanes_.front().ranges, read->next()});
+  if (!read.next().empty()) lanes_.push_back({lanes_.front().ranges, read.next()});
   lanes_.pop_front();
   if (lanes_.empty()) source_ = Source::none;
   co_return page;

@@ -17,7 +17,7 @@ inline std::uint64_t room_for_uploads(std::uint64_t size) { return std::clamp<st
 struct Coding {
   erasure::Profile profile;
   bool copies = false;     // parity + 1 full copies instead of data + parity shards
-  bool oversized = false;  // copies of more than kCopiesMax, as release 0.1.0 wrote them. Re-encoding turns them into shards
+  bool oversized = false;  // copies of more than kCopiesMax, which only stored data has. Re-encoding turns them into shards
   ring::Spread spread() const {
     return copies ? ring::Spread{1, profile.parity + 1, profile.total()} : ring::Spread{profile.data, profile.total()};
   }

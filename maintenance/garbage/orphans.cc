@@ -8,7 +8,6 @@
 #include "gateway/data/group_walk.h"
 #include "maintenance/blocks/block_indexer.h"
 #include "maintenance/blocks/block_walk.h"
-#include "metadata/level.h"
 
 namespace gabion::gateway::data {
 namespace {
@@ -200,8 +199,7 @@ task<Result<void>> OrphanSweeper::collect(Context ctx, std::uint64_t job, Drives
 task<Result<void>> OrphanSweeper::mark_live(Context ctx, std::uint64_t job, OrphanCandidates& candidates) {
   const auto work = work_.current();
   if (!work || work->job != job) co_return interrupted();
-  CO_TRY(const auto current, co_await core_.deps.metadata.cluster_state(ctx));
-  const bool rewrites = current.state.level() >= metadata::kLevelBlockIndex && !planted(Bug::orphans_trust_index);
+  const bool rewrites = !planted(Bug::orphans_trust_index);
   if (rewrites) {
     CO_TRY(const auto all, co_await core_.deps.metadata.groups(ctx));
     for (const metadata::GroupId group : all) {

@@ -10,7 +10,6 @@
 #include "maintenance/import/imports.h"
 #include "maintenance/remotes/places.h"
 #include "maintenance/remotes/remotes.h"
-#include "metadata/level.h"
 
 namespace gabion::importer {
 namespace {
@@ -93,10 +92,6 @@ task<Result<void>> Imports::check_source(Context ctx, const Order& order) {
 }
 
 task<Result<Import>> Imports::begin(Context ctx, Order wanted) {
-  CO_TRY(const auto cluster, co_await services_.metadata.cluster_state(ctx));
-  if (cluster.state.level() < metadata::kLevelImports) {
-    co_return Error(Errc::conflict, "an import needs feature level 1: run `gabion admin upgrade finish`");
-  }
   CO_CHECK(co_await services_.accounts.catch_up(ctx));
   if (!services_.accounts.has_tenant(wanted.tenant())) {
     co_return Error(Errc::not_found, fmt::format("there is no tenant '{}'", wanted.tenant()));

@@ -47,7 +47,7 @@ class Destroyer final : public Periodic {
   // Why the order would be refused.
   task<Result<void>> check(Context ctx, Destruction what);
 
-  // denied while a version of the tenant is locked; the message says until when. Needs metadata::kLevelHosting.
+  // denied while a version of the tenant is locked; the message says until when.
   task<Result<void>> check_unlocked(Context ctx, std::string tenant);
   // Starts the job of tenant_deletion.cc, unless it runs. Gives the id that its destruction has or will have.
   task<Result<KeyId>> order_deletion(Context ctx, std::string tenant, std::string by);

@@ -59,7 +59,6 @@ Error refusal(const metadata::CommandResult& result) {
     case metadata::NODE_MISMATCH: return {Errc::conflict, "another file or folder has its path or its id"};
     default: break;
   }
-  if (detail == "level") return {Errc::conflict, "this needs feature level 1: run `gabion admin upgrade finish`"};
   if (detail == "after" || detail == "version") return {Errc::conflict, "the key was written meanwhile"};
   if (detail == "order") return {Errc::conflict, "the key was written meanwhile, or its current version is missing"};
   return {Errc::unavailable,

@@ -80,9 +80,9 @@ class Loader {
       : metadata_(metadata), data_(data), accounts_(accounts), clock_(clock), rng_(rng) {}
 
   // Takes as long as the content needs; each step has its own deadline. `bucket` must outlive the task.
-  // not_found: the bucket or the encryption key is gone. conflict: `after` does not hold, a lock or a name on a disk is in the
-  // way, or the cluster is below metadata::kLevelImports. corrupt: the content has another size or digest. invalid, too_large:
-  // no bucket can hold this. After any other error, load it again.
+  // not_found: the bucket or the encryption key is gone. conflict: `after` does not hold, or a lock or a name on a disk is in
+  // the way. corrupt: the content has another size or digest. invalid, too_large: no bucket can hold this. After any other
+  // error, load it again.
   task<Result<Loaded>> load(const metadata::Bucket& bucket, Item item) const;
 
   // Aborts the multipart upload that a load of a large version leaves if its node dies and it is not loaded again.

@@ -12,7 +12,6 @@
 #include "metadata/cluster/edit_state.h"
 #include "metadata/cluster/jobs.h"
 #include "metadata/cluster/survival.h"
-#include "metadata/level.h"
 
 namespace gabion::gateway::data {
 namespace {
@@ -36,8 +35,8 @@ std::string conditions_signature(const metadata::ClusterState& state) {
   for (const metadata::Job& job : state.jobs()) {
     if (job.kind() == metadata::JOB_REENCODE && !metadata::cluster::active(job)) reencoded = job.id();
   }
-  // A ring that changes no class changes no count. Below this level, the state does not tell such a ring from others.
-  const std::uint64_t epoch = state.level() >= metadata::kLevelBlockIndex ? state.classes_epoch() : state.ring_epoch();
+  // A ring that changes no class changes no count.
+  const std::uint64_t epoch = state.classes_epoch();
   return fmt::format("ring={} settled={} reencoded={} level={}", epoch, metadata::cluster::oldest_ring(state) >= epoch, reencoded,
                      state.level());
 }

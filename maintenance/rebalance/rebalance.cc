@@ -9,7 +9,6 @@
 #include "maintenance/blocks/coding.h"
 #include "maintenance/blocks/record_repairs.h"
 #include "maintenance/blocks/shard_risk.h"
-#include "metadata/level.h"
 
 namespace gabion::gateway::data {
 namespace {
@@ -34,7 +33,7 @@ bool reads_in_order(const BlockRanges& ranges) {
   return ids >= kPartMin * static_cast<double>(UINT64_MAX);
 }
 
-// Of a block in those ranges. Workers of older releases divide a job by hash.
+// Of a block in those ranges. A job that is not by partition is divided by hash.
 bool is_own_block(const RebalanceWork& work, const BlockId& block) { return work.by_partition || work.share.owns(block); }
 
 }  // namespace
@@ -158,8 +157,6 @@ task<Result<void>> Rebalancer::rewrite_index_for_drain(Context ctx, Assignment b
   const auto view = core_.deps.placement.view();
   const bool drains = std::ranges::any_of(view->ring->drives(), [](const ring::Drive& drive) { return drive.weight == 0; });
   if (!begun.by_partition || !drains || view->drives_lost() != 0) co_return Result<void>();
-  CO_TRY(const auto current, co_await core_.deps.metadata.cluster_state(ctx));
-  if (current.state.level() < metadata::kLevelIndexedScrub) co_return Result<void>();
   const IndexRewrite rewrite{core_.deps.metadata, core_.deps.clock, begun.job, begun.share, [&] { return may_go_on(begun); }};
   CO_CHECK(co_await rewrite_block_index(ctx, rewrite));
   co_return Result<void>();

@@ -1,7 +1,7 @@
 // Rebalancer carries out this member's share of a job that brings every shard to its home of the current ring: it lists the
 // blocks of the partitions that move, and for each copies what is missing at home from where previous rings had it, or has it
 // reconstructed when it is nowhere. It removes an old copy only after it has read the new one. If no partition moves, or the job
-// was started below kLevelBlockIndex, it checks all blocks.
+// is stored without Job.by_partition, it checks all blocks.
 //
 // The walk begins when no member moves shards by an older ring any more, so that two members never each take the other's copy
 // for the stray one. Blocks that can lose the fewest further shards come first. At its end it waits until no writer may commit

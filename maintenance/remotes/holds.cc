@@ -4,7 +4,6 @@
 #include <set>
 
 #include "common/log.h"
-#include "metadata/level.h"
 
 namespace gabion::remotes {
 namespace {
@@ -36,20 +35,14 @@ bool is_elsewhere(const Home& before, const Home& now) {
   return compare_traits(before.machine(), now.machine()).changed != 0 || (drives.changed != 0 && drives.same == 0);
 }
 
-Holds::Holds(metadata::Metadata& metadata, PlaceRecords& records, std::uint32_t node, Home home, ListPlaces list)
-    : metadata_(metadata),
-      records_(records),
-      own_record_(kHomeRecords + std::to_string(node)),
-      home_(std::move(home)),
-      list_(std::move(list)) {}
+Holds::Holds(PlaceRecords& records, std::uint32_t node, Home home, ListPlaces list)
+    : records_(records), own_record_(kHomeRecords + std::to_string(node)), home_(std::move(home)), list_(std::move(list)) {}
 
 task<Result<void>> Holds::register_home(Context ctx) {
   while (!is_registered_) {
     CO_TRY(auto own, co_await records_.read<Home>(ctx, own_record_));
     std::set<std::string> held(own.value.held().begin(), own.value.held().end());
     if (own.revision == 0) {
-      CO_TRY(const auto cluster, co_await metadata_.cluster_state(ctx));
-      if (cluster.state.level() < metadata::kLevelPlaces) break;
       // A node that joins a clone must not vouch for it.
       CO_TRY(const auto others, co_await records_.list<Home>(ctx, kHomeRecords));
       for (const auto& other : others) held.insert(other.value.held().begin(), other.value.held().end());
@@ -170,10 +163,6 @@ task<Result<std::string>> Holds::lineage(Context ctx, std::string remote) {
 }
 
 task<Result<void>> Holds::declare_rehearsal(Context ctx) {
-  CO_TRY(const auto cluster, co_await metadata_.cluster_state(ctx));
-  if (cluster.state.level() < metadata::kLevelPlaces) {
-    co_return Error(Errc::denied, "a rehearsal needs a finished upgrade: run `gabion admin upgrade finish`");
-  }
   co_return co_await records_.edit<Rehearsal>(ctx, kRehearsalRecord, [](Rehearsal& record) { record.set_declared(true); });
 }
 

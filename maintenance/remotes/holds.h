@@ -15,7 +15,7 @@ class Holds {
  public:
   using ListPlaces = std::function<task<Result<std::vector<Place>>>(Context)>;
 
-  Holds(metadata::Metadata& metadata, PlaceRecords& records, std::uint32_t node, Home home, ListPlaces list);
+  Holds(PlaceRecords& records, std::uint32_t node, Home home, ListPlaces list);
 
   // Empty: nothing holds the place.
   task<Result<std::string>> reason(Context ctx, Place place);
@@ -43,7 +43,6 @@ class Holds {
   task<Result<std::vector<Grant>>> replication_grants(Context ctx);
   task<Result<void>> drop_holds(Context ctx, std::vector<Stored<Home>> homes, std::function<bool(const std::string&)> is_dropped);
 
-  metadata::Metadata& metadata_;
   PlaceRecords& records_;
   const std::string own_record_;
   const Home home_;

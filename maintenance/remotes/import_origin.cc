@@ -26,7 +26,7 @@ std::string import_origin(std::string_view remote, std::string_view bucket, std:
 
 bool is_same_origin(std::string_view stored, std::string_view origin) {
   const std::size_t marks = origin.rfind(' ') + 1;
-  if (stored == origin.substr(0, marks - 1)) return true;  // 0.2.0 stored only the names
+  if (stored == origin.substr(0, marks - 1)) return true;  // a stored origin may have only the names
   if (stored.size() < marks + kOriginMarkDigits || !stored.starts_with(origin.substr(0, marks))) return false;
   const std::string_view time = origin.substr(marks + kOriginMarkDigits);
   const std::string_view stored_time = stored.substr(marks + kOriginMarkDigits);

@@ -31,7 +31,7 @@ struct Standing {
 class Ownership {
  public:
   Ownership(metadata::Metadata& metadata, Rng& rng, std::uint32_t node, Home home, Holds::ListPlaces list)
-      : metadata_(metadata), rng_(rng), records_(metadata), holds_(metadata, records_, node, std::move(home), std::move(list)) {}
+      : metadata_(metadata), rng_(rng), records_(metadata), holds_(records_, node, std::move(home), std::move(list)) {}
 
   PlaceRecords& records() { return records_; }
   Holds& holds() { return holds_; }

@@ -9,7 +9,6 @@
 #include "client/s3/retry.h"
 #include "maintenance/remotes/places.h"
 #include "maintenance/remotes/remote.pb.h"
-#include "metadata/level.h"
 
 namespace gabion::remotes {
 namespace {
@@ -17,7 +16,6 @@ namespace {
 constexpr std::string_view kRemoteRecords = "remotes/";
 constexpr std::size_t kRemoteNameMax = 63;
 constexpr std::size_t kRemotesMax = 1000;
-constexpr metadata::Level kLevelBucketUrls = 5;  // older nodes cannot use a URL that names its bucket
 
 using Record = metadata::Stored<StoredRemote>;
 
@@ -59,8 +57,7 @@ Result<Remote> open_record(const MasterKeys& master, const Record& record) {
 }  // namespace
 
 Remotes::Remotes(metadata::Metadata& metadata, MasterKeys master, Clock& clock, Rng& rng, std::uint32_t node, const Home& home)
-    : metadata_(metadata),
-      master_(std::move(master)),
+    : master_(std::move(master)),
       clock_(clock),
       rng_(rng),
       records_(metadata.follower()),
@@ -103,11 +100,6 @@ task<Result<std::map<std::string, std::string>>> Remotes::tenants(Context ctx) {
 
 task<Result<void>> Remotes::add(Context ctx, Remote remote) {
   CO_CHECK(check_name(remote.name));
-  // A node of level 0 would rotate the master key without resealing the record.
-  CO_TRY(const auto cluster, co_await metadata_.cluster_state(ctx));
-  if (cluster.state.level() < metadata::kLevelImports) {
-    co_return Error(Errc::denied, "remotes need a finished upgrade: run `gabion admin upgrade finish`");
-  }
   CO_TRY(const std::size_t count, co_await records_.count(ctx, record_key("")));
   if (count >= kRemotesMax) co_return Error(Errc::too_large, "a cluster has at most 1000 remotes");
   CO_TRY(const auto present, co_await tenants(ctx));
@@ -129,12 +121,6 @@ task<Result<void>> Remotes::update(Context ctx, Remote remote) {
 task<Result<void>> Remotes::write(Context ctx, Remote remote, std::uint64_t revision) {
   const s3client::Settings& settings = remote.settings;
   CO_CHECK(s3client::HttpClient::make(clock_, settings));
-  if (!s3client::bucket_of_url(settings.url).empty()) {
-    CO_TRY(const auto cluster, co_await metadata_.cluster_state(ctx));
-    if (cluster.state.level() < kLevelBucketUrls) {
-      co_return Error(Errc::denied, "a bucket behind its own domain needs a finished upgrade: run `gabion admin upgrade finish`");
-    }
-  }
   const std::string key = record_key(remote.name);
   RemoteSecrets secrets;
   secrets.set_secret_key(settings.secret_key);

@@ -56,7 +56,6 @@ class Remotes {
 
   task<Result<void>> write(Context ctx, Remote remote, std::uint64_t revision);
 
-  metadata::Metadata& metadata_;
   const MasterKeys master_;
   Clock& clock_;
   Rng& rng_;

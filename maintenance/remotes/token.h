@@ -19,7 +19,7 @@ struct TokenAge {
 };
 
 std::string make_token(TokenAge age, std::string_view random);
-// Zero for any other text, such as a token of release 0.3.0.
+// Zero for any other text, such as a stored token that has no age.
 TokenAge age_of(std::string_view token);
 
 }  // namespace gabion::remotes

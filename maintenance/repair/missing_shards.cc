@@ -104,9 +104,8 @@ class MissingShardSearch {
     metadata::BlockRequest request;
     request.set_limit(1);
     for (const metadata::GroupId group : groups) {
-      const auto page = co_await core_.deps.metadata.blocks(comparison_step(core_), group, request);
-      if (!page && page.error().code != Errc::invalid) co_return page.error();
-      if (!page || !page->usable()) co_return false;
+      CO_TRY(const auto page, co_await core_.deps.metadata.blocks(comparison_step(core_), group, request));
+      if (!page.usable()) co_return false;
     }
     co_return true;
   }

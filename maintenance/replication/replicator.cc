@@ -135,7 +135,6 @@ task<void> Replicator::stop() {
 
 task<Result<jobs::JobRunner::Names>> Replicator::list_work(Context ctx) {
   jobs::JobRunner::Names names;
-  if (!needs_.level_reached()) co_return names;
   CO_CHECK(co_await read_directory(ctx));
   has_records_ = has_records_ || !wanted_.empty();
   if (!has_records_ && !settled_) {

@@ -2,7 +2,6 @@
 // another takes over a minute after it has died. Thread-safe, but for start() and stop(). What it is given outlives it.
 #pragma once
 
-#include <functional>
 #include <map>
 #include <memory>
 
@@ -23,7 +22,6 @@ class Replicator {
     gateway::usage::Meter& meter;
     OpaqueIds ids;
     std::uint32_t node = 0;
-    std::function<bool()> level_reached;
   };
   explicit Replicator(Needs needs);
   ~Replicator();

@@ -4,7 +4,6 @@
 
 #include "common/encoding.h"
 #include "gateway/data/block_reads.h"
-#include "metadata/level.h"
 
 namespace gabion::gateway::data {
 namespace {
@@ -89,15 +88,14 @@ task<void> TierCheck::check_block(Context ctx, const metadata::Metadata::ListedM
   }
 }
 
-// If the ETags cannot be noted, as before an upgrade is finished, the next check reads those blocks again.
+// If the ETags cannot be noted, the next check reads those blocks again.
 task<void> TierCheck::finish(Context ctx, metadata::GroupId group, std::vector<task<void>> checks) {
   co_await run_together(std::move(checks));
   if (changed_.blocks().empty()) co_return;
   metadata::Command command;
   command.set_group(group);
   *command.mutable_note_etags() = std::exchange(changed_, {});
-  const auto cluster = co_await core_.deps.metadata.cluster_state(lagging(ctx));
-  if (cluster && cluster->state.level() >= metadata::kLevelRotation) co_await core_.deps.metadata.commit(ctx, std::move(command));
+  co_await core_.deps.metadata.commit(ctx, std::move(command));
 }
 
 task<void> TierCheck::check(Context ctx, metadata::GroupId group, std::vector<metadata::Metadata::ListedManifest> manifests,

@@ -65,7 +65,7 @@ task<Result<std::vector<Problem>>> Ledger::problems(Context ctx, std::uint64_t t
   CO_TRY(const auto found, co_await records_.list<Problem>(ctx, record_key(tier, "problem/")));
   std::vector<Problem> out;
   for (const auto& stored : found) {
-    // Release 0.3.0 may have left the finding of its own probe.
+    // A stored record under "rules" is the finding of a probe, not a problem of the tier.
     if (!stored.key.ends_with("/rules")) out.push_back(stored.value);
   }
   co_return out;

@@ -3,7 +3,6 @@
 #include "maintenance/remotes/places.h"
 #include "maintenance/replication/overview.h"
 #include "maintenance/replication/replicator.h"
-#include "metadata/level.h"
 #include "server/admin/backup/places_api.h"
 #include "server/admin/backup/remotes_api.h"
 #include "server/admin/backup/replication_api.h"
@@ -54,8 +53,7 @@ remotes::Remotes& add_replication(Storage& storage, Services& services, const ga
       storage.registry(),
       storage.tenancy().meter(),
       storage.version_ids(),
-      node,
-      [&storage] { return storage.level() >= metadata::kLevelImports; }});
+      node});
   options.replication = &services.make<ReplicationForS3>(storage.cluster().to_hex(), remotes, overview);
   remotes::Places& places = remotes.places();
   places.add_source(remotes::Purpose::replica, [&overview](Context ctx) { return overview.places(ctx); });

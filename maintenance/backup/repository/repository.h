@@ -68,7 +68,7 @@ struct SavedBucket {
 std::vector<SavedBucket> with_former_buckets(std::vector<SavedBucket> buckets);
 // Stands for the configuration snapshots wherever an id names a bucket.
 inline constexpr const char* kConfigShelf = "config";
-// The cluster's usage history is stored like a bucket under this id, which earlier releases ignore. Only its last point is read.
+// The cluster's usage history is stored like a bucket under this id. Only its last point is read.
 inline constexpr const char* kUsageShelf = "usage";
 bool is_usage_history(const metadata::Bucket& bucket);
 // In Row.missing, these words mark content that no backup could have stored.

@@ -11,7 +11,6 @@
 #include "maintenance/backup/restore/snapshot.h"
 #include "maintenance/remotes/places.h"
 #include "maintenance/remotes/remotes.h"
-#include "metadata/level.h"
 #include "metadata/tree.pb.h"
 
 namespace gabion::backup::restore {
@@ -30,16 +29,6 @@ struct DiskState {
   std::uint64_t revision = 0;
   DiskRestore restore;
 };
-
-task<Result<bool>> keeps_restore_points(const Services& services) {
-  CO_TRY(const auto current, co_await services.metadata.cluster_state(services.soon()));
-  co_return current.state.level() >= metadata::kLevelRestorePoints;
-}
-
-task<Result<bool>> can_be_closed(const Services& services, metadata::BucketId bucket) {
-  if (!metadata::is_disk(bucket)) co_return false;
-  co_return co_await keeps_restore_points(services);
-}
 
 DiskRestore saved_state(const metadata::Bucket& saved) {
   const std::string* const content = find_document(saved, metadata::DOCUMENT_RESTORE);
@@ -151,8 +140,7 @@ task<Result<metadata::Bucket>> as_closed(const Services& services, const Job& jo
   const auto found = std::ranges::find(documents, metadata::DOCUMENT_RESTORE, &metadata::Document::kind);
   if (found != documents.end()) documents.erase(found);
   const bool is_disk = metadata::is_disk(saved.id()), is_successor = job.target() == job.bucket();
-  CO_TRY(const bool keeps_points, co_await keeps_restore_points(services));
-  if (!keeps_points || (!is_disk && !is_successor)) co_return saved;
+  if (!is_disk && !is_successor) co_return saved;
   DiskRestore restore;
   if (is_disk) {
     restore.set_closed_by(job.id());
@@ -189,9 +177,7 @@ task<Result<metadata::Bucket>> as_closed(const Services& services, const Job& jo
 
 task<Result<void>> close_disk(const Services& services, Jobs& jobs, Tracker& tracker, metadata::BucketId target) {
   const Job& job = tracker.job();
-  if (job.dry_run() || job.exact()) co_return Result<void>();
-  CO_TRY(const bool closes, co_await can_be_closed(services, target));
-  if (!closes) co_return Result<void>();
+  if (job.dry_run() || job.exact() || !metadata::is_disk(target)) co_return Result<void>();
   CO_TRY(DiskState disk, co_await read_disk_state(services, target));
   const bool is_loaded = job.kind() != KIND_IN_PLACE && !disk.restore.former().empty() && disk.restore.former(0).complete();
   if (is_loaded || disk.restore.closed_by() == job.id()) co_return Result<void>();
@@ -214,8 +200,7 @@ task<Result<void>> close_disk(const Services& services, Jobs& jobs, Tracker& tra
 task<Result<void>> record_undone_span(const Services& services, Tracker& tracker, const Source& source,
                                       metadata::BucketId target) {
   const Job& job = tracker.job();
-  CO_TRY(const bool keeps_points, co_await keeps_restore_points(services));
-  if (!keeps_points || job.dry_run()) co_return Result<void>();
+  if (job.dry_run()) co_return Result<void>();
   CO_TRY(DiskState state, co_await read_disk_state(services, target));
   if (!job.leaves_out() && state.restore.undone().empty()) co_return Result<void>();
   if (job.leaves_out() && !state.restore.former().empty()) {
@@ -230,8 +215,7 @@ task<Result<void>> record_undone_span(const Services& services, Tracker& tracker
 
 task<Result<void>> open_loaded_disk(const Services& services, Tracker& tracker, const Source& source, const SourceBucket& bucket,
                                     metadata::BucketId target) {
-  CO_TRY(const bool closes, co_await can_be_closed(services, target));
-  if (!closes) co_return Result<void>();
+  if (!metadata::is_disk(target)) co_return Result<void>();
   CO_TRY(DiskState disk, co_await read_disk_state(services, target));
   if (disk.restore.closed_by() != tracker.job().id()) co_return Result<void>();
   if (was_never_open(disk.restore) && !disk.restore.former().empty()) {

@@ -1,5 +1,5 @@
 // Keeps a disk closed while a restore writes to it, and records the restore point for a disk's clients and a bucket's replicas.
-// Before level 3, nothing is done. Every step can be repeated. The arguments outlive the tasks.
+// Every step can be repeated. The arguments outlive the tasks.
 #pragma once
 
 #include "maintenance/backup/restore/source.h"

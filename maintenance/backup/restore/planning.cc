@@ -19,7 +19,6 @@
 #include "maintenance/backup/restore/source.h"
 #include "maintenance/import/import.pb.h"
 #include "maintenance/remotes/places.h"
-#include "metadata/level.h"
 
 namespace gabion::backup::restore {
 namespace {
@@ -71,12 +70,6 @@ Error other_time(const Job& earlier) {
     way_out += ". For another state, recover on empty drives, or attach the repository and restore its buckets with --in-place";
   }
   return {Errc::conflict, fmt::format("{} has restored here as of {}{}", name, exact_date(earlier.at_us()), way_out)};
-}
-
-task<Result<void>> check_level(const Services& services, metadata::Level needed) {
-  CO_TRY(const auto current, co_await services.metadata.cluster_state(services.soon()));
-  if (current.state.level() >= needed) co_return Result<void>();
-  co_return Error(Errc::denied, "a restore needs a finished upgrade: run `gabion admin upgrade finish`");
 }
 
 // The time of the repository's last news.
@@ -155,8 +148,7 @@ task<Result<Plan>> plan_accounts(const Services& services, Wish wish, Job job, c
   CO_TRY(const Snapshot snapshot, co_await wished_snapshot(repository, job));
   CO_TRY(const bool empty, co_await is_empty(services));
   job.set_merges(!empty);
-  CO_TRY(const auto cluster, co_await services.metadata.cluster_state(services.soon()));
-  job.set_defers_tiered(cluster.state.level() >= metadata::kLevelTieredRecovery);
+  job.set_defers_tiered(true);
   const auto room = co_await check_free(services, snapshot, job.undeletes());
   if (!room && room.error().code != Errc::denied) co_return room.error();
   Plan plan;
@@ -181,7 +173,6 @@ task<Result<Plan>> plan_accounts(const Services& services, Wish wish, Job job, c
   if (!room) job.mutable_progress()->add_notes("the restore would be refused: " + room.error().message);
   if (!job.dry_run()) {
     CO_CHECK(room);
-    if (job.merges()) CO_CHECK(co_await check_level(services, metadata::kLevelRestores));
     plan.question = fmt::format("This fills the cluster with the accounts and buckets of {}{} as of {}.",
                                 job.tenant().empty() ? "" : fmt::format("the tenant {} in ", job.tenant()),
                                 job.backup().empty() ? location_text(job.location()) : job.backup(), exact_date(at));
@@ -317,10 +308,7 @@ Result<void> set_reader(const Services& services, const std::string& name, const
 task<Result<Plan>> plan_bucket(const Services& services, Wish wish, Job job, const std::vector<Job>& known) {
   job.set_kind(wish.to.empty() ? KIND_IN_PLACE : KIND_COPY);
   CO_TRY(const metadata::Bucket saved, co_await find_source(services, wish, job));
-  if (!wish.reader.empty()) {
-    CO_CHECK(co_await check_level(services, metadata::kLevelHosting));
-    CO_CHECK(set_reader(services, wish.reader, saved, job));
-  }
+  if (!wish.reader.empty()) CO_CHECK(set_reader(services, wish.reader, saved, job));
   const auto live = co_await services.metadata.bucket(services.soon(), job.target());
   if (!live && live.error().code != Errc::not_found) co_return live.error();
   Plan plan;
@@ -369,9 +357,6 @@ task<Result<bool>> implies_chosen_time(const Services& services, const Wish& wis
 }  // namespace
 
 task<Result<Plan>> plan_restore(const Services& services, Wish wish, const std::vector<Job>& known) {
-  const bool is_new_kind =
-      wish.exact || wish.undeletes || wish.location.as_of != 0 || (!wish.backup.empty() && wish.bucket.empty());
-  CO_CHECK(co_await check_level(services, is_new_kind ? metadata::kLevelRestores : metadata::kLevelImports));
   Job job;
   job.set_undeletes(wish.undeletes);
   if (has_chosen_time(wish)) job.set_at_text(wish.at_text.empty() ? exact_date(*wish.at) : wish.at_text);

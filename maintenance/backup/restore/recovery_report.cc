@@ -5,7 +5,6 @@
 #include "maintenance/backup/backups.h"
 #include "maintenance/backup/restore/omissions.h"
 #include "maintenance/backup/restore/revocations.h"
-#include "metadata/level.h"
 
 namespace gabion::backup::restore {
 
@@ -31,8 +30,7 @@ void report_differences(Tracker& tracker, const Source& source) {
 }
 
 task<Result<void>> remember_repositories(const Services& services, const Job& job, const Source& source) {
-  CO_TRY(const auto cluster, co_await services.metadata.cluster_state(services.soon()));
-  if (source.is_own || cluster.state.level() < metadata::kLevelTieredRecovery) co_return Result<void>();
+  if (source.is_own) co_return Result<void>();
   Definition read;
   if (job.backup().empty()) {
     read.set_name(job_name(job.id()));

@@ -30,7 +30,6 @@
 #include "maintenance/backup/restore/tiered.h"
 #include "maintenance/backup/restore/usage_history.h"
 #include "maintenance/remotes/places.h"
-#include "metadata/level.h"
 
 namespace gabion::backup::restore {
 namespace {
@@ -297,8 +296,7 @@ task<Result<void>> Run::note_matches(std::set<std::string> names) {
 
 // The backup has nothing at the path, which may be today's path of an item that was renamed.
 task<Result<void>> Run::follow_rename(const Source& source) {
-  CO_TRY(const auto cluster, co_await services_.metadata.cluster_state(services_.soon()));
-  if (!metadata::is_disk(job_.target_id()) || cluster.state.level() < metadata::kLevelRotation) co_return Result<void>();
+  if (!metadata::is_disk(job_.target_id())) co_return Result<void>();
   CO_TRY(const std::string saved, co_await find_saved_prefix(services_, tracker_, source));
   if (saved.empty()) co_return Result<void>();
   tracker_.progress().set_saved_prefix(saved);

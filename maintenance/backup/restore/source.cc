@@ -19,7 +19,6 @@
 #include "maintenance/backup/restore/narrowing.h"
 #include "maintenance/backup/restore/rights.h"
 #include "maintenance/backup/restore/snapshot.h"
-#include "metadata/level.h"
 
 namespace gabion::backup::restore {
 namespace {
@@ -171,12 +170,11 @@ task<Result<void>> add_one_bucket(const Services& services, Source& source, cons
 }
 
 // Only a cluster that takes the place of a lost one gets its usage history.
-task<Result<void>> add_usage(Source& source, const Job& job, metadata::Level level) {
+task<Result<void>> add_usage(Source& source, const Job& job) {
   if (job.kind() != KIND_CLUSTER || !job.tenant().empty() || source.is_own) co_return Result<void>();
   const auto stored = co_await source.repository.bucket(repository::kUsageShelf);
   if (!stored && stored.error().code != Errc::not_found) co_return stored.error();
   std::string_view obstacle;
-  if (level < metadata::kLevelHosting) obstacle = "this cluster's upgrade is not finished";
   if (job.merges()) obstacle = "this cluster is not empty";
   if (!stored) obstacle = "the backup has none";
   if (!obstacle.empty()) {
@@ -277,7 +275,7 @@ task<Result<void>> add_live_orders(const Services& services, Source& source, con
   co_return Result<void>();
 }
 
-// An order of an older release names only the path that a file of a disk had last.
+// An order without nodes names only the path that a file of a disk had last.
 task<Result<void>> add_destroyed_nodes(Source& source, const Job& job) {
   for (const SourceBucket& bucket : source.buckets) {
     if (bucket.id.empty() || !metadata::is_disk(bucket.saved.id())) continue;
@@ -389,7 +387,7 @@ task<Result<Source>> open_source(const Services& services, const Job& job, std::
     CO_CHECK(co_await add_one_bucket(services, source, job));
   }
   if (job.kind() == KIND_CLUSTER || job.kind() == KIND_COPY) note_unfinished_restores(source);
-  CO_CHECK(co_await add_usage(source, job, cluster.state.level()));
+  CO_CHECK(co_await add_usage(source, job));
   CO_CHECK(co_await note_lost_commits(source, job));
   CO_CHECK(co_await note_buckets_behind(source, job));
   CO_CHECK(co_await add_destroyed_nodes(source, job));

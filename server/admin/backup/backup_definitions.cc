@@ -12,7 +12,6 @@
 #include "gateway/objects/names.h"
 #include "maintenance/backup/passphrases.h"
 #include "maintenance/backup/repository/care.h"
-#include "metadata/level.h"
 #include "server/admin/cluster/admin_json.h"
 
 namespace gabion::serve {
@@ -93,12 +92,6 @@ Result<void> check_backup_passphrase(std::string_view passphrase) {
   return Error(Errc::invalid, fmt::format("the passphrase must have at least {} bytes", kPassphraseMin));
 }
 
-Result<void> check_backup_level(const metadata::ClusterState& state, const backup::Definition& definition) {
-  const bool is_new_kind = definition.read_only() || definition.lock_seconds() != 0;
-  if (state.level() >= (is_new_kind ? metadata::kLevelRestores : metadata::kLevelFollowers)) return {};
-  return Error(Errc::denied, "backups need every node to be upgraded; then run: gabion admin upgrade finish");
-}
-
 // Everything but the scope.
 Result<backup::Definition> definition_in(const doc::BackupRequest& given) {
   backup::Definition definition;
@@ -166,7 +159,6 @@ AdminResult add_backup(BackupCall& call, doc::BackupRequest given) {
   CO_TRY(backup::Definition definition, definition_in(given));
   CO_CHECK(check_backup_passphrase(given.passphrase));
   CO_TRY(const auto current, co_await call.needs.metadata.cluster_state(call.ctx));
-  CO_CHECK(check_backup_level(current.state, definition));
   if (const NodeId bound{definition.node()}; bound != NodeId{} && bound != call.needs.self) {
     const auto& nodes = current.state.nodes();
     const auto is_it = [&](const metadata::NodeInfo& node) { return node.id() == definition.node() && !node.out(); };
@@ -217,8 +209,6 @@ AdminResult set_backup(BackupCall& call, doc::BackupChange given) {
   CO_CHECK(take(wanted));
   if (moves && wanted.remote().empty()) CO_CHECK(check_outside_drives(wanted.directory(), call.needs.drives));
   if (moves) CO_CHECK(co_await call.needs.backups.check_moved(call.ctx, wanted));
-  CO_TRY(const auto current, co_await call.needs.metadata.cluster_state(call.ctx));
-  CO_CHECK(check_backup_level(current.state, wanted));
   std::vector<std::string> notes;
   if (moves || wanted.lock_seconds() > found.definition.lock_seconds()) {
     CO_TRY(notes, co_await call.needs.backups.probe(call.ctx, wanted));

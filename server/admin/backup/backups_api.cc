@@ -13,7 +13,6 @@
 #include "maintenance/backup/condition.h"
 #include "maintenance/backup/purges.h"
 #include "maintenance/backup/repository/care.h"
-#include "metadata/level.h"
 #include "server/admin/backup/backup_call.h"
 #include "server/admin/backup/backup_definitions.h"
 #include "server/admin/backup/backup_documents.h"
@@ -99,10 +98,6 @@ task<Result<doc::BackupTicket>> flush_backup(BackupCall& call) {
 task<Result<doc::BackupTicket>> eject_backup(BackupCall& call) {
   CO_TRY(const backup::Backup found, co_await call.own());
   if (!found.definition.remote().empty()) co_return Error(Errc::invalid, "only a backup to a directory has a drive to eject");
-  CO_TRY(const auto current, co_await call.needs.metadata.cluster_state(call.ctx));
-  if (current.state.level() < metadata::kLevelRotation) {
-    co_return Error(Errc::denied, "ejecting needs a finished upgrade: run `gabion admin upgrade finish`");
-  }
   const backup::Backups::Edit ask = [](backup::Definition& one) {
     one.set_flushes_wanted(one.flushes_wanted() + 1);
     one.set_ejecting_flush(one.flushes_wanted());
