@@ -34,6 +34,8 @@ class ModelMetadata final : public BareMetadata {
 
   explicit ModelMetadata(sim::SimWorld& world) : world_(world) { groups_[metadata::kRootGroup]; }
 
+  bool is_always_full = false;  // no group can write its index, so every walk scans the manifests and the queue
+
   std::map<GroupId, Group>& all() { return groups_; }
   VersionedClusterState& state() { return state_; }
   std::uint64_t state_epoch() const { return state_.state.ring_epoch(); }
@@ -109,7 +111,7 @@ class ModelMetadata final : public BareMetadata {
     co_await pass_time();
     CO_CHECK(reach(command.group()));
     Group& group = groups_.at(command.group());
-    if (world_.clock().now() < group.full) co_return drive_full("a metadata drive");
+    if (is_always_full || world_.clock().now() < group.full) co_return drive_full("a metadata drive");
     if (group.index_epoch < command.index_blocks().epoch() && world_.rng().below(4) == 0) {
       group.index_epoch = command.index_blocks().epoch();
       group.unindexed.clear();

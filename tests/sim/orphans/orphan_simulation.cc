@@ -43,10 +43,9 @@ class Simulation {
         store_({placement_, metadata_, keys_, memory_, world_.clock(), world_.rng()}, options()) {
     auto& state = metadata_.state();
     state.version = 1;
-    if (given_.indexed) {
-      state.state.set_level(metadata::kLevelBlockIndex);
-      if (chance(50)) metadata_.all().at(metadata::kRootGroup).index_epoch = 0;
-    }
+    state.state.set_level(metadata::kNewestLevel);
+    metadata_.is_always_full = !given_.indexed;
+    if (given_.indexed && chance(50)) metadata_.all().at(metadata::kRootGroup).index_epoch = 0;
     state.state.set_ring(placement_.view()->ring->encode());
     state.state.set_ring_epoch(placement_.view()->epoch());
     for (Gateway& gateway : gateways_) gateway.epoch = state.state.ring_epoch();

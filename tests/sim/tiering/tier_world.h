@@ -14,7 +14,10 @@ struct TierWorld : DataWorld {
 
   explicit TierWorld(std::uint64_t seed) : DataWorld({.seed = seed, .profile = {2, 1}}) {
     metadata::Command command;
-    command.mutable_raise_level()->set_level(metadata::kLevelTiers);
+    command.mutable_raise_level()->set_level(metadata::kNewestLevel);
+    groups.at(0).apply(command);
+    command.mutable_set_cluster_state()->mutable_state()->set_level(metadata::kNewestLevel);
+    command.mutable_set_cluster_state()->set_expected_version(groups.state().version);
     groups.at(0).apply(command);
     command.mutable_create_bucket()->set_name("b");
     command.mutable_create_bucket()->set_owner("acme");

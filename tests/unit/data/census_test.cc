@@ -15,7 +15,7 @@ using gateway::data::Coding;
 using gateway::data::Reencoder;
 
 struct CensusWorld : HealthWorld {
-  explicit CensusWorld(metadata::Level level = metadata::kLevelBoundRows) : HealthWorld(level) {
+  explicit CensusWorld(metadata::Level level = metadata::kNewestLevel) : HealthWorld(level) {
     taker.start(world.executor());
     reencoder.start(world.executor());
   }
@@ -102,27 +102,14 @@ TEST_CASE("underprotected data is counted and re-encoded, and other data is left
   CHECK(w.profile_of("safer") == erasure::Profile{3, 3});
 }
 
-TEST_CASE("data of the previous release is counted at once and re-encoded after the upgrade is finished") {
-  CensusWorld w(0);
-  w.put_as({2, 1}, "old", 300'000);
-  w.lead();
-  CHECK(w.underprotected() == 300'000);
-  CHECK(w.state().jobs().empty());
-  w.raise_level(metadata::kLevelBoundRows);
-  w.lead();
-  CHECK(w.state().jobs_size() == 1);
-}
-
-TEST_CASE("copies of the previous release become shards after the upgrade, unless they survive more drives") {
+TEST_CASE("stored copies become shards, unless they survive more drives") {
   CensusWorld w(0);
   const std::string content = w.put_copies_as({4, 2}, "copies");
   w.put_copies_as({3, 3}, "safer");
   w.put("copied tail", w.text(gateway::data::kBlockBytes + 100));
+  w.raise_level(metadata::kNewestLevel);
   w.lead();
   CHECK(w.underprotected() == 0);
-  CHECK(w.state().jobs().empty());
-  w.raise_level(metadata::kLevelBoundRows);
-  w.lead();
   const Reencoder::Progress progress = w.reencode();
   CHECK(progress.blocks_done == 1);
   w.finish(progress);
@@ -135,7 +122,7 @@ TEST_CASE("copies of the previous release become shards after the upgrade, unles
 }
 
 TEST_CASE("a new ring outdates the census only if a class has changed, even if it was changed back") {
-  CensusWorld w(metadata::kLevelBlockIndex);
+  CensusWorld w;
   const auto take = [&] {
     const auto never = [](std::string_view) { return false; };
     return w.world.run(gateway::data::take_census(w.metadata, {}, w.state(), never, [](std::size_t) { return true; })).value();
@@ -204,7 +191,6 @@ TEST_CASE("a protecting job waits for a rebalance, and gives way to a narrowing 
 
 TEST_CASE("a class change comes with a new ring epoch, so that the census finds late commits") {
   metadata::ClusterState state = cluster::test::cluster_of(1, 6);
-  state.set_level(metadata::kLevelBoundRows);
   const metadata::ClusterState changed = cluster::set_class(state, "STANDARD_IA", {3, 3}, {})->state;
   CHECK(changed.ring_epoch() == state.ring_epoch() + 1);
   CHECK(cluster::set_class(changed, "STANDARD_IA", {3, 3}, {})->state.ring_epoch() == changed.ring_epoch());

@@ -109,24 +109,23 @@ TEST_CASE("what lives on, here or in another group, is taken off the list and no
   const auto back = w.put("back", random_text(w.world.rng(), 700'000));
   w.metadata.doom_by_mistake(back);
   const std::size_t stored = w.shards_stored();
-  const auto set_job = [&](metadata::JobState how, std::uint64_t version) {
+  const auto set_job = [&](metadata::JobState how) {
     metadata::Command command;
     metadata::Job& job = *command.mutable_set_cluster_state()->mutable_state()->add_jobs();
     job.set_kind(metadata::JOB_ORPHANS);
     job.set_state(how);
     job.set_epoch(1);
-    command.mutable_set_cluster_state()->set_expected_version(version);
+    command.mutable_set_cluster_state()->set_expected_version(w.world.run(w.metadata.cluster_state({}))->version);
     REQUIRE(w.world.run(w.metadata.commit({}, std::move(command)))->outcome() == metadata::APPLIED);
   };
-  const std::uint64_t version = w.world.run(w.metadata.cluster_state({}))->version;
   w.metadata.remove("key");
   w.metadata.elsewhere = {id};
   w.pass_grace();
-  set_job(metadata::JOB_PAUSED, version);
+  set_job(metadata::JOB_PAUSED);
   w.collect();
   CHECK(w.metadata.doomed_entries().contains(id));
   CHECK(w.metadata.doomed_entries().contains(back));
-  set_job(metadata::JOB_DONE, version + 1);
+  set_job(metadata::JOB_DONE);
   w.collect();
   CHECK(w.metadata.doomed_entries().empty());
   CHECK(w.shards_stored() == stored);

@@ -6,7 +6,6 @@
 #include <functional>
 
 #include "gateway/data/frame_codec.h"
-#include "metadata/state/state_machine.h"
 #include "tests/support/sim/data_world.h"
 
 namespace gabion::test {
@@ -146,15 +145,6 @@ TEST_CASE("compression: a damaged frame table is refused") {
       CHECK((!got && got.error().code == Errc::corrupt));
     }
   }
-}
-
-TEST_CASE("compression: a compressed manifest needs its feature level") {
-  CompressingWorld w;
-  metadata::Command command;
-  *command.mutable_put_part()->mutable_manifest() = w.compress(random_text(MiB), MiB);
-  CHECK(metadata::level_needed(command) == 0);
-  *command.mutable_put_part()->mutable_manifest() = w.compress(log_lines(MiB), MiB);
-  CHECK(metadata::level_needed(command) == metadata::kLevelCompression);
 }
 
 TEST_CASE("compression: more writers than the memory has room for take turns") {

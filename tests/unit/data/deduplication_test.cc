@@ -7,6 +7,7 @@
 #include "gateway/data/deduplicating_writer.h"
 #include "tests/support/sim/data_world.h"
 #include "tests/support/fakes/memory_metadata.h"
+#include "tests/support/fakes/newest_level.h"
 
 namespace gabion::test {
 namespace {
@@ -19,9 +20,7 @@ struct DeduplicatingWorld : DataWorld {
         real(world.clock()),
         once({placement, real, keys, memory, world.clock(), world.rng()}, store.core().options),
         collector(once, {.grace = Duration(0)}) {
-    metadata::Command cluster;
-    cluster.mutable_set_cluster_state()->mutable_state();
-    real.apply(std::move(cluster));
+    raise_to_newest_level(real);
     metadata::Command bucket;
     bucket.mutable_create_bucket()->set_name("b");
     bucket.mutable_create_bucket()->set_owner("default");

@@ -6,6 +6,7 @@
 #include "common/log.h"
 #include "gateway/data/keys/key_edits.h"
 #include "tests/support/fakes/memory_metadata.h"
+#include "tests/support/fakes/newest_level.h"
 #include "tests/support/sim/sim.h"
 #include "tests/unit/metadata/commands.h"
 
@@ -18,9 +19,7 @@ namespace commands = metadata::test;
 struct DestroyerWorld {
   DestroyerWorld() {
     log::set_level(log::Level::error);
-    metadata::Command founded;
-    founded.mutable_set_cluster_state()->mutable_state();
-    metadata.apply(founded);
+    raise_to_newest_level(metadata);
   }
   ~DestroyerWorld() { world.run(destroyer.stop()); }
 

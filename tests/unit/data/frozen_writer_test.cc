@@ -5,6 +5,7 @@
 #include "common/log.h"
 #include "maintenance/keys/rewrap.h"
 #include "tests/support/fakes/memory_metadata.h"
+#include "tests/support/fakes/newest_level.h"
 #include "tests/support/sim/sim.h"
 #include "tests/unit/metadata/group_machine.h"
 
@@ -48,9 +49,7 @@ struct FrozenWorld {
   FrozenWorld() {
     log::set_level(log::Level::error);
     groups.apply(metadata::test::create_bucket("b"));  // first, so that its id is 1
-    metadata::Command founded;
-    founded.mutable_set_cluster_state()->mutable_state();
-    groups.apply(founded);
+    raise_to_newest_level(groups);
     frozen = write();
     REQUIRE(world.run(keys.rotate(Context(), keys.known()->named("acme")->id)).has_value());
   }

@@ -32,7 +32,7 @@ class FaultyMetadata final : public MemoryMetadata {
 
 class HealthWorld {
  public:
-  explicit HealthWorld(metadata::Level level = metadata::kLevelBoundRows) {
+  explicit HealthWorld(metadata::Level level = metadata::kNewestLevel) {
     log::set_level(log::Level::error);
     for (int i = 0; i < 6; ++i) drives.push_back(std::make_unique<FakeShardStore>(&world.clock(), &world.rng()));
     edit([](metadata::ClusterState& state) { state = metadata::cluster::test::cluster_of(1, 6); });

@@ -9,7 +9,6 @@
 #include "maintenance/rebalance/census.h"
 #include "maintenance/rebalance/rebalance.h"
 #include "maintenance/repair/missing_shards.h"
-#include "metadata/cluster/edit_state.h"
 #include "tests/unit/metadata/group_machine.h"
 #include "tests/unit/metadata/random_commands.h"
 #include "tests/unit/routed/copy_world.h"
@@ -40,7 +39,7 @@ bool has_usable_index(const reads::State& state, std::uint64_t epoch = 0) {
 }
 
 struct IndexWorld : CopyWorld {
-  IndexWorld() {
+  explicit IndexWorld(Start start = Start::upgraded) : CopyWorld(start) {
     log::set_level(log::Level::error);
     groups.before_read = [this](ReadRequest read) { return note_read(std::move(read)); };
   }
@@ -48,14 +47,6 @@ struct IndexWorld : CopyWorld {
     scans += read.has_manifests() ? 1 : 0;
     if ((read.has_blocks() || read.has_manifests()) && on_index_read) on_index_read();
     co_return;
-  }
-  void upgrade() {
-    for (const GroupId group : groups.all()) groups.at(group).apply(raise_level(kLevelBlockIndex));
-    const auto raise = [](ClusterState& state) {
-      state.set_level(kLevelBlockIndex);
-      return Result<void>();
-    };
-    REQUIRE(world.run(cluster::edit_state(gateway.metadata(), {}, raise)).has_value());
   }
   // Objects of group 0 with 50 blocks each, but no shards.
   std::set<BlockId> add_manifests(int count, const std::string& prefix = "") {
@@ -154,7 +145,7 @@ TEST_CASE("a backfill among random commands, restarts and a split ends with exac
   run(parent, 400);
   CHECK(parent.outcome(index_step(0, 1)) == STALE);
   CHECK(count_rows(parent.store(), Table::other, keys::all_indexed_blocks()) == 0);
-  parent.apply(raise_level(kLevelBlockIndex));
+  parent.apply(raise_level(kNewestLevel));
   REQUIRE(has_usable_index(parent.state()));
   check_block_index(parent.store());
 
@@ -176,7 +167,6 @@ TEST_CASE("a backfill among random commands, restarts and a split ends with exac
 
 TEST_CASE("a pass for a new epoch restores lost rows, and writers cannot outrun it") {
   IndexWorld w;
-  w.upgrade();
   const auto stored = w.add_manifests(4);
   REQUIRE(w.commit(index_step(6, 1)).more());
   erase_other_rows(w.groups.at(0).store(), keys::all_indexed_blocks());
@@ -192,13 +182,13 @@ TEST_CASE("a pass for a new epoch restores lost rows, and writers cannot outrun 
 }
 
 TEST_CASE("walks scan the manifests until the indexer has completed the index, and then read only their ranges") {
-  IndexWorld w;
+  IndexWorld w(Start::old_data);
   const auto stored = w.add_manifests(70);
   const GroupId child = w.groups.split(w.bucket, "m");
   w.erase("69");
+  w.upgrade();
   const auto live = w.walk(w.everything);
   REQUIRE(live.size() == stored.size() - 50);
-  w.upgrade();
   w.scans = 0;
   CHECK(w.walk(w.everything, {.kind = BlockQuery::Kind::referenced}) == stored);
   CHECK(w.scans > 0);
@@ -228,7 +218,7 @@ TEST_CASE("walks scan the manifests until the indexer has completed the index, a
 }
 
 TEST_CASE("a damaged manifest stops the pass, but not the group") {
-  IndexWorld w;
+  IndexWorld w(Start::old_data);
   const auto stored = w.add_manifests(3);
   KvStore& store = w.groups.at(0).store();
   const Object victim = w.get(w.bucket, "1").value();
@@ -257,7 +247,7 @@ TEST_CASE("a damaged manifest stops the pass, but not the group") {
 }
 
 TEST_CASE("the indexer completes the index of a new leader whose pass had stopped") {
-  IndexWorld w;
+  IndexWorld w(Start::old_data);
   const auto stored = w.add_manifests(3);
   w.upgrade();
   BlockIndexer indexer(w.gateway.metadata(), w.world.clock(), [] { return true; });
@@ -304,8 +294,6 @@ TEST_CASE("the block index rejects malformed ranges") {
 
 TEST_CASE("the check of a drive") {
   IndexWorld w;
-  w.upgrade();
-  for (const GroupId group : w.groups.all()) w.groups.at(group).apply(raise_level(kLevelIndexedScrub));
   w.fill();
   const std::set<DriveId> drive{w.placement.view()->ring->drives()[0].id};
   const auto never = [] { return false; };
@@ -349,7 +337,6 @@ TEST_CASE("the check of a drive") {
 
 TEST_CASE("a rebalance by partition") {
   IndexWorld w;
-  w.upgrade();
   w.fill();
   std::vector<Manifest> uncommitted(60);
   for (Manifest& manifest : uncommitted) manifest = w.write(w.text_of(20'000));
@@ -408,7 +395,6 @@ TEST_CASE("a rebalance by partition") {
 
 TEST_CASE("a walk in order is not stopped by a damaged manifest outside its ranges") {
   IndexWorld w;
-  w.upgrade();
   const std::set<BlockId> blocks = w.add_manifests(3);
   Changes changes;
   changes[static_cast<std::size_t>(Table::manifests)][keys::manifest(manifest_id(0, 0) + 1000)] = "\xff\xff";
@@ -418,7 +404,6 @@ TEST_CASE("a walk in order is not stopped by a damaged manifest outside its rang
 
 TEST_CASE("a walk in order leaves the manifests that are made meanwhile to the next walk") {
   IndexWorld w;
-  w.upgrade();
   const std::set<BlockId> first = w.add_manifests(3);
   std::set<BlockId> later;
   w.on_index_read = [&] {

@@ -12,8 +12,7 @@ using GroupSet = std::set<GroupId>;
 
 // The first letter of a key, from a to d, selects group 0 to 3.
 struct FourGroups : LinkWorld {
-  explicit FourGroups(bool is_upgraded = true) {
-    if (is_upgraded) upgrade();
+  explicit FourGroups(Start start = Start::upgraded) : LinkWorld(start) {
     for (const char* boundary : {"b", "c", "d"}) groups.split(bucket, boundary);
     trim_all();
     gateway.metadata().follow(groups.state());
@@ -27,7 +26,7 @@ struct FourGroups : LinkWorld {
     erase(key);
     GroupSet asked;
     groups.before_read = [&](ReadRequest read) -> task<void> {
-      if (read.has_live() || read.sharing().contents_size() != 0) asked.insert(read.group());
+      if (read.sharing().contents_size() != 0) asked.insert(read.group());
       co_return;
     };
     collect_all();
@@ -60,7 +59,7 @@ TEST_CASE("collection asks only the groups that a split or a copy has linked") {
 
 TEST_CASE("collection asks every group about contents from before the upgrade or a recovery") {
   const bool recovers = GENERATE(false, true);
-  FourGroups w(recovers);
+  FourGroups w(recovers ? Start::upgraded : Start::old_data);
   w.add("b1");
   w.add_copy("b1", "d1");
   w.upgrade();
@@ -222,9 +221,9 @@ TEST_CASE("collection postpones only what an unreachable group may hold") {
   CHECK(w.is_empty());
 }
 
-TEST_CASE("collection is divided among the leaders from level 2 on, unless a drive is full") {
-  const bool is_upgraded = GENERATE(false, true), is_full = GENERATE(false, true);
-  FourGroups w(is_upgraded);
+TEST_CASE("collection is divided among the leaders, unless a drive is full") {
+  const bool is_full = GENERATE(false, true);
+  FourGroups w;
   Collector first(w.store, {.is_full = [&] { return is_full; }, .led_groups = [] { return std::vector<GroupId>{0}; }});
   Collector second(w.store, {.collects_here = [] { return false; }, .led_groups = [] { return std::vector<GroupId>{1, 2}; }});
   for (const char* key : {"a1", "b1", "c1", "d1"}) {
@@ -232,8 +231,8 @@ TEST_CASE("collection is divided among the leaders from level 2 on, unless a dri
     w.erase(key);
   }
   w.pass_grace();
-  CHECK(w.world.run(second.run_once(Context())).value() == (is_upgraded ? 2 : 0));
-  CHECK(w.world.run(first.run_once(Context())).value() == (!is_upgraded ? 4 : is_full ? 2 : 1));
+  CHECK(w.world.run(second.run_once(Context())).value() == 2);
+  CHECK(w.world.run(first.run_once(Context())).value() == (is_full ? 2 : 1));
 }
 
 TEST_CASE("collection waits for the readers of other nodes only if there are other nodes") {

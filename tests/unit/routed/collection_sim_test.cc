@@ -10,8 +10,8 @@ namespace {
 
 class CollectionSimulation : LinkWorld {
  public:
-  explicit CollectionSimulation(std::uint64_t seed) : LinkWorld(seed), sample_(write(text_of(20'000))) {
-    if (seed % 3 != 0) upgrade();
+  explicit CollectionSimulation(std::uint64_t seed)
+      : LinkWorld(seed, seed % 3 == 0 ? Start::old_data : Start::upgraded), sample_(write(text_of(20'000))) {
     groups.slowest = std::chrono::milliseconds(20);
     groups.lose_one_in = 30;
     groups.before_read = [this](ReadRequest) { return stall(); };
@@ -108,17 +108,17 @@ class CollectionSimulation : LinkWorld {
     co_return Result<void>();
   }
 
-  // A full store has the shortest grace period. Below level 2 only one node collects.
+  // A full store has the shortest grace period.
   task<Result<void>> run_collector(int node) {
     Collector own(store, {.moved_grace = std::chrono::minutes(node == 2 ? 30 : 0),
                           .loan_age = std::chrono::minutes(1),
                           .kept_age = std::chrono::minutes(1),
                           .batch = 3,
                           .round_batches = 2,
-                          .is_full = [] { return true; },
-                          .collects_here = [this, node] { return node == 0 || groups.state().state.level() >= kLevelLinks; }});
+                          .is_full = [] { return true; }});
     while (clients_ != 0) {
       co_await pause(20);
+      if (!is_upgraded) continue;
       const auto done = co_await own.run_once(Context());
       if (done) check_shards();
     }
@@ -144,7 +144,7 @@ class CollectionSimulation : LinkWorld {
       if (step > 20 && step < 25) raise_group(any_group());
       if (step == 25) upgrade();
       const ClusterState state = groups.state().state;
-      if (state.level() < kLevelLinks || state.ranges_size() < 4) continue;
+      if (!is_upgraded || state.ranges_size() < 4) continue;
       const int target = static_cast<int>(below(state.ranges_size() - 1));
       merge(state.ranges(target + 1).group(), state.ranges(target).group());
     }
@@ -166,6 +166,7 @@ class CollectionSimulation : LinkWorld {
   std::string find_leftovers() {
     groups.unreachable.clear();
     groups.lose_one_in = 0;
+    upgrade();
     trim_all();
     for (char key = 'a'; key < 'a' + kKeys; ++key) erase({key});
     world.run_for(std::chrono::hours(25));

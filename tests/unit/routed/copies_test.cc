@@ -1,11 +1,30 @@
 // Copies from one group to another, and what splits leave behind: blocks are erased when the last group has no use for them any
 // more, and not before.
+#include <catch2/generators/catch_generators.hpp>
 #include <set>
 
 #include "common/planted_bugs.h"
 #include "tests/unit/routed/copy_world.h"
 
 namespace gabion::metadata::test {
+namespace {
+
+// What the source's group sees of a copy to `borrower`: a loan, the link and the end of the loan.
+void lend_for_copy(CopyWorld& w, const std::string& key, GroupId borrower) {
+  const Object source = w.get(w.bucket, key).value();
+  Command command;
+  command.set_group(source.group);
+  LendManifest& lend = *command.mutable_lend_manifest();
+  lend.set_manifest(source.version.manifest());
+  lend.set_loan(std::string(16, 'l'));
+  lend.add_contents(source.version.manifest());
+  lend.add_borrowers(borrower);
+  REQUIRE(w.commit(command).outcome() == APPLIED);
+  command.mutable_end_loan()->set_loan(std::string(16, 'l'));
+  REQUIRE(w.commit(command).outcome() == APPLIED);
+}
+
+}  // namespace
 
 TEST_CASE("a copy in another group keeps the blocks, whichever of the two goes first") {
   for (const bool source_first : {true, false}) {
@@ -90,18 +109,19 @@ TEST_CASE("what a split leaves in both groups is erased by the last of them") {
 }
 
 TEST_CASE("what goes to a group that was asked already, from one that is asked next, is not erased") {
-  CopyWorld w;
+  CopyWorld w(GENERATE(Start::upgraded, Start::old_data));
   const GroupId middle = w.groups.split(w.bucket, "h");
   w.groups.split(w.bucket, "p");
   const std::string content = w.text_of(kSize);
   w.put_bytes("z", content);
   CHECK(w.commit(w.copy_of("z", "k")).outcome() == APPLIED);
   w.erase("z");
+  w.upgrade();
   w.world.run_for(std::chrono::minutes(61));
   Command move = w.copy_of("k", "a");
   int moved = 0;
   w.groups.before_read = [&](ReadRequest read) -> task<void> {
-    if (read.group() != middle || !read.has_live() || moved++ != 0) co_return;
+    if (read.group() != middle || read.sharing().contents().empty() || moved++ != 0) co_return;
     CHECK((co_await w.gateway.metadata().commit(Context(), move))->outcome() == APPLIED);
     CHECK((co_await w.gateway.metadata().commit(Context(), remove(w.bucket, "k")))->outcome() == APPLIED);
   };
@@ -115,11 +135,12 @@ TEST_CASE("what goes to a group that was asked already, from one that is asked n
   CHECK(w.shards() == 0);
 }
 
-TEST_CASE("a group that does not answer keeps the others from erasing") {
-  CopyWorld w;
+TEST_CASE("a group that does not answer keeps the others from erasing untracked contents") {
+  CopyWorld w(Start::old_data);
   const GroupId child = w.groups.split(w.bucket, "m");
   w.put_bytes("a", w.text_of(kSize));
   w.erase("a");
+  w.upgrade();
   // It is decided, and nobody has the group yet.
   const GroupId coming = *w.groups.decide(cluster::boundary_at(w.bucket, "t"));
   w.world.run_for(std::chrono::minutes(61));
@@ -181,6 +202,7 @@ TEST_CASE("a copy that was held up in the log of its group takes in nothing that
     REQUIRE(w.commit(put(w.bucket, "y", "so that the group knows the bucket")).outcome() == APPLIED);
     const std::string content = w.text_of(kSize);
     w.put_bytes("a", content);
+    lend_for_copy(w, "a", child);
     // It was proposed in time, and is committed when those who must agree can write again.
     Command held_up = w.copy_of("a", "z");
     held_up.set_time_us(w.world.clock().wall());
@@ -203,6 +225,7 @@ TEST_CASE("a copy that was begun after a deletion is taken in, however long ago 
   const std::string content = w.text_of(kSize);
   w.put_bytes("a", content);
   w.put_bytes("b", w.text_of(kSize));
+  for (const char* key : {"a", "b"}) lend_for_copy(w, key, child);
   w.erase("b");
   Command late = w.copy_of("a", "z");
   late.set_time_us(w.world.clock().wall() + 1);
@@ -215,11 +238,12 @@ TEST_CASE("a copy that was begun after a deletion is taken in, however long ago 
   CHECK((w.bytes("z") == content));
 }
 
-TEST_CASE("where there are several groups deleted blocks stay for half an hour at the least") {
-  CopyWorld w;
+TEST_CASE("where there are several groups untracked contents stay for half an hour at the least") {
+  CopyWorld w(Start::old_data);
   w.groups.split(w.bucket, "m");
   w.put_bytes("a", w.text_of(kSize));
   w.erase("a");
+  w.upgrade();
   Collector hasty(w.store, {.grace = Duration(0)});
   w.world.run_for(std::chrono::minutes(29));
   REQUIRE(w.world.run(hasty.run_once(Context())).has_value());
@@ -236,6 +260,7 @@ TEST_CASE("a full store erases after ten seconds, keeps what another group has, 
   w.put_bytes("a", w.text_of(kSize));
   w.put_bytes("b", content);
   REQUIRE(w.commit(w.copy_of("b", "y")).outcome() == APPLIED);
+  lend_for_copy(w, "a", child);
   Command delayed = w.copy_of("a", "z");
   delayed.set_time_us(w.world.clock().wall());
   AdoptedManifest& adopted = *delayed.mutable_put_object()->add_adopted();
@@ -249,22 +274,6 @@ TEST_CASE("a full store erases after ten seconds, keeps what another group has, 
   CHECK(w.shards() == 6);
   CHECK(w.groups.at(child).apply(delayed).outcome() == SOURCE_GONE);
   CHECK((w.bytes("y") == content));
-}
-
-TEST_CASE("where the groups take long to tell what they have nothing is erased") {
-  CopyWorld w;
-  w.groups.split(w.bucket, "m");
-  w.put_bytes("a", w.text_of(kSize));
-  w.erase("a");
-  w.world.run_for(std::chrono::minutes(61));
-  w.groups.before_read = [&](ReadRequest read) -> task<void> {
-    if (read.has_live()) co_await w.world.clock().sleep(std::chrono::minutes(31));
-  };
-  CHECK(w.world.run(w.collector.run_once(Context())).error().code == Errc::unavailable);
-  CHECK(w.shards() == 6);
-  w.groups.before_read = nullptr;
-  w.collect();
-  CHECK(w.shards() == 0);
 }
 
 TEST_CASE("a copy whose source is gone says so, and owes nothing") {

@@ -14,8 +14,12 @@ using gabion::test::FakeShardStore;
 
 inline constexpr erasure::Profile kProfile{4, 2};
 
+// With `old_data`, the test writes at level 0, and calls upgrade() before any maintenance runs.
+enum class Start { upgraded, old_data };
+
 struct CopyWorld : RoutedWorld {
-  explicit CopyWorld(std::uint64_t seed = 1)
+  explicit CopyWorld(Start start) : CopyWorld(1, start) {}
+  explicit CopyWorld(std::uint64_t seed = 1, Start start = Start::upgraded)
       : RoutedWorld(seed),
         placement(make_ring(), &epochs),
         keys(SecretKey::random(world.rng()), gateway.metadata(), world.clock(), world.rng()),
@@ -26,6 +30,7 @@ struct CopyWorld : RoutedWorld {
       drives.push_back(std::make_unique<FakeShardStore>());
       placement.attach(drive.id, *drives.back());
     }
+    if (start == Start::upgraded) upgrade();
     bucket = make_bucket("b");
   }
   ~CopyWorld() {

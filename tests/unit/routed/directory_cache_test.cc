@@ -3,33 +3,12 @@
 
 #include <fmt/format.h>
 
-#include <climits>
-
 #include "tests/unit/routed/routed_world.h"
 
 namespace gabion::metadata::test {
 namespace {
 
 using std::chrono::milliseconds;
-
-// A leader of release 0.1.0: it does not know the newer fields of a read.
-class OldLeader final : public rpc::Handler {
- public:
-  explicit OldLeader(MemoryGroups& groups) : groups_(groups) {}
-  task<Result<rpc::Reply>> handle(Context ctx, rpc::Peer peer, rpc::Method method, std::string header, Bytes payload) override {
-    ReadRequest request;
-    if (old_after-- <= 0 && request.ParseFromString(header)) {
-      request.clear_bucket_page();
-      request.clear_directory_changes();
-      header = request.SerializeAsString();
-    }
-    return groups_.handle(ctx, peer, method, std::move(header), std::move(payload));
-  }
-  int old_after = INT_MAX;  // questions
-
- private:
-  MemoryGroups& groups_;
-};
 
 struct DirectoryWorld : RoutedWorld {
   explicit DirectoryWorld(std::uint64_t seed = 1) : RoutedWorld(seed) { root.set_members({MemoryGroups::kNode}); }
@@ -56,9 +35,8 @@ struct DirectoryWorld : RoutedWorld {
     return names;
   }
 
-  OldLeader leader{groups};
   gabion::test::LoopbackPeers peers{NodeId{1}};
-  const gabion::test::LoopbackChannel& channel = peers.add(MemoryGroups::kNode, leader);
+  const gabion::test::LoopbackChannel& channel = peers.add(MemoryGroups::kNode, groups);
   ClusterMetadata root{root_options()};
   DirectoryCache cache{&world.clock(), 0};  // every lookup uses it
 };
@@ -197,25 +175,15 @@ TEST_CASE("a change during the reading of the whole directory is not overwritten
   CHECK(w.groups.answered - before == 1);
 }
 
-TEST_CASE("the directory is read from a leader of the old release, also when it takes over between two pages") {
+TEST_CASE("a large directory is read in pages") {
   DirectoryWorld w;
   constexpr std::size_t kBuckets = 5001;
   for (std::size_t i = 0; i < kBuckets; ++i) w.create(fmt::format("home-{:05}", i));
-  for (const int old_after : {2, 1, 0}) {
-    w.leader.old_after = old_after;
-    const std::uint64_t before = w.channel.calls;
-    const auto all = w.world.run(w.root.buckets(Context())).value();
-    REQUIRE(all.size() == kBuckets);
-    CHECK(all.back().name() == "home-05000");
-    CHECK(w.channel.calls - before == (old_after == 0 ? 1 : 2));
-  }
-
   const std::uint64_t before = w.channel.calls;
-  for (int i = 0; i < 10; ++i) CHECK(w.world.run(w.cache.bucket(Context(), w.root, "home-00000")).has_value());
-  CHECK(w.channel.calls - before == 11);  // one check, which fails
-  w.erase("home-00000");
-  w.world.run_for(2 * DirectoryCache::kPauseAfterFailure);
-  CHECK(w.world.run(w.cache.bucket(Context(), w.root, "home-00000")).error().code == Errc::not_found);
+  const auto all = w.world.run(w.root.buckets(Context())).value();
+  REQUIRE(all.size() == kBuckets);
+  CHECK(all.back().name() == "home-05000");
+  CHECK(w.channel.calls - before == 2);
 }
 
 }  // namespace gabion::metadata::test

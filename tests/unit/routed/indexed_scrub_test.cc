@@ -5,7 +5,6 @@
 #include "maintenance/blocks/block_indexer.h"
 #include "maintenance/rebalance/rebalance.h"
 #include "maintenance/scrub/scrub.h"
-#include "metadata/cluster/edit_state.h"
 #include "tests/support/fakes/fake_checkable_drive.h"
 #include "tests/unit/routed/copy_world.h"
 #include "tests/unit/routed/merging.h"
@@ -18,12 +17,6 @@ constexpr std::size_t kScrubbedObjects = 100;
 struct ScrubbedWorld : CopyWorld {
   ScrubbedWorld() {
     log::set_level(log::Level::error);
-    groups.at(0).apply(raise_level(kLevelIndexedScrub));
-    const auto raise = [](ClusterState& state) {
-      state.set_level(kLevelIndexedScrub);
-      return Result<void>();
-    };
-    REQUIRE(world.run(cluster::edit_state(gateway.metadata(), {}, raise)).has_value());
     groups.before_read = [this](ReadRequest read) { return note_read(std::move(read)); };
     for (std::size_t i = 0; i < kScrubbedObjects; ++i)
       put_bytes("k" + std::to_string(i), text_of(i % 2 == 0 ? kInlineMax + 1 : 70'000));

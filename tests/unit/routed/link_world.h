@@ -2,7 +2,6 @@
 #pragma once
 
 #include "metadata/cluster/merges.h"
-#include "metadata/level.h"
 #include "tests/unit/routed/copy_world.h"
 
 namespace gabion::metadata::test {
@@ -10,23 +9,6 @@ namespace gabion::metadata::test {
 struct LinkWorld : CopyWorld {
   using CopyWorld::CopyWorld;
 
-  void change_state(const std::function<void(ClusterState&)>& change) {
-    auto current = groups.state();
-    change(current.state);
-    Command command;
-    *command.mutable_set_cluster_state()->mutable_state() = current.state;
-    command.mutable_set_cluster_state()->set_expected_version(current.version);
-    REQUIRE(groups.at(kRootGroup).apply(command).outcome() == APPLIED);
-  }
-  void raise_group(GroupId group) {
-    Command command;
-    command.mutable_raise_level()->set_level(kLevelLinks);
-    groups.at(group).apply(command);
-  }
-  void upgrade() {
-    for (const GroupId group : groups.all()) raise_group(group);
-    change_state([](ClusterState& state) { state.set_level(kLevelLinks); });
-  }
   void trim_all() {
     for (const GroupId group : groups.all()) groups.trim(group);
   }

@@ -4,7 +4,6 @@
 #include "gateway/limits/readings.h"
 #include "gateway/objects/change_watcher.h"
 #include "gateway/upkeep/notifier.h"
-#include "metadata/level.h"
 #include "tests/unit/routed/merging.h"
 #include "tests/unit/routed/routed_world.h"
 
@@ -16,11 +15,7 @@ struct ManyGroups : RoutedWorld {
   static constexpr int kBuckets = 20;
 
   ManyGroups() {
-    commit(raise_level(kNewestLevel));
-    Command command;
-    command.mutable_set_cluster_state()->mutable_state()->set_level(kNewestLevel);
-    command.mutable_set_cluster_state()->set_expected_version(groups.state().version);
-    REQUIRE(commit(command).outcome() == APPLIED);
+    upgrade();
     for (int i = 0; i < kBuckets; ++i) {
       Command create = create_bucket(fmt::format("t{}:b", i));
       create.mutable_create_bucket()->set_owner(fmt::format("t{}", i));

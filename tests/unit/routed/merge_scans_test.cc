@@ -7,7 +7,6 @@ namespace gabion::metadata::test {
 
 TEST_CASE("key rotation keeps a version whose manifest was split off and merged back during its scan") {
   LinkWorld w;
-  w.upgrade();
   Command late = put(w.bucket, "x", "content");
   *late.mutable_put_object()->mutable_manifest() = w.write("content");
   const auto versions = [&w] { return w.keys.known()->named("default")->versions.size(); };
@@ -38,7 +37,6 @@ TEST_CASE("key rotation keeps a version whose manifest was split off and merged 
 
 TEST_CASE("metering rejects a reading that has counted a range in both groups of a merge") {
   LinkWorld w;
-  w.upgrade();
   const GroupId source = w.groups.split(w.bucket, "t");  // is read before the target
   const GroupId target = w.groups.split(w.bucket, "m");
   w.trim_all();

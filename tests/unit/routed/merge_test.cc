@@ -222,7 +222,6 @@ TEST_CASE("only old and small ranges of a healthy, quiet cluster are merged") {
   SECTION("as large as a split may leave it") { state.mutable_range_policy()->set_split_bytes(4000); }
   SECTION("not measured") { facts.groups[1].clear_bytes(); }
   SECTION("turned off") { state.mutable_range_policy()->set_automatic(false); }
-  SECTION("not upgraded") { state.set_level(kLevelMerges - 1); }
   SECTION("a job scans") { state.add_jobs()->set_kind(JOB_ORPHANS); }
   SECTION("a node is down") { facts.up.erase(NodeId{2}); }
   SECTION("a node is full") { facts.full.insert(NodeId{2}); }

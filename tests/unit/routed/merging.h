@@ -6,7 +6,6 @@
 
 #include "metadata/cluster/edit_state.h"
 #include "metadata/cluster/merger.h"
-#include "metadata/level.h"
 #include "tests/unit/routed/routed_world.h"
 
 namespace gabion::metadata::test {
@@ -17,9 +16,8 @@ class Merging {
 
   // Raises the level, and turns automatic ranges on.
   explicit Merging(RoutedWorld& w) : w_(w) {
-    everywhere(raise_level(kLevelMerges));
+    w_.upgrade();
     edit([](ClusterState& state) {
-      state.set_level(kLevelMerges);
       state.mutable_range_policy()->set_automatic(true);
       for (std::uint32_t id = 1; id <= 3; ++id) {
         NodeInfo& node = *state.add_nodes();
@@ -110,7 +108,7 @@ class Merging {
     for (const Doomed& entry : garbage) {
       command.mutable_confirm_doomed()->add_manifests(entry.manifest());
       group.apply(command);
-      command.mutable_finish_doomed()->add_manifests(entry.manifest());
+      command.mutable_finish_doomed()->add_erased(entry.manifest());
       group.apply(command);
     }
   }

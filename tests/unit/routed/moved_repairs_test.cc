@@ -11,7 +11,6 @@ namespace {
 // The object "z" has two blocks, and the first drive has lost its shards.
 struct MovingWorld : LinkWorld {
   MovingWorld() {
-    upgrade();
     groups.split(bucket, "m");
     trim_all();
     put_parts("z", text_of(kSize), text_of(kSize));

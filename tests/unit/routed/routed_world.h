@@ -3,6 +3,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 
+#include "metadata/level.h"
 #include "tests/support/fakes/memory_groups.h"
 #include "tests/unit/metadata/subject.h"
 
@@ -11,8 +12,27 @@ namespace gabion::metadata::test {
 using gabion::test::GroupsGateway;
 using gabion::test::MemoryGroups;
 
+// The groups begin at level 0. Call upgrade() before any code of the gateway or of maintenance uses them.
 struct RoutedWorld {
   explicit RoutedWorld(std::uint64_t seed = 1) : world(seed), groups(world) {}
+
+  void change_state(const std::function<void(ClusterState&)>& change) {
+    auto current = groups.state();
+    change(current.state);
+    Command command;
+    *command.mutable_set_cluster_state()->mutable_state() = current.state;
+    command.mutable_set_cluster_state()->set_expected_version(current.version);
+    REQUIRE(groups.at(kRootGroup).apply(command).outcome() == APPLIED);
+  }
+  void raise_group(GroupId group) { groups.at(group).apply(raise_level(kNewestLevel)); }
+  void upgrade() {
+    if (std::exchange(is_upgraded, true)) return;
+    for (const GroupId group : groups.all()) raise_group(group);
+    change_state([](ClusterState& state) {
+      state.set_level(kNewestLevel);
+      state.clear_tracking();  // the splits so far have recorded no links
+    });
+  }
 
   CommandResult commit(Command command) { return world.run(gateway.metadata().commit(Context(), std::move(command))).value(); }
   BucketId make_bucket(const std::string& name) { return commit(create_bucket(name)).bucket().id(); }
@@ -45,6 +65,7 @@ struct RoutedWorld {
   sim::SimWorld world;
   MemoryGroups groups;
   GroupsGateway gateway{world, groups};
+  bool is_upgraded = false;
 };
 
 inline Command delete_objects(BucketId bucket, const std::vector<std::string>& names) {

@@ -6,7 +6,6 @@
 #include <catch2/generators/catch_generators_range.hpp>
 #include <set>
 
-#include "metadata/level.h"
 #include "tests/unit/metadata/swift_commands.h"
 #include "tests/unit/routed/routed_world.h"
 
@@ -32,19 +31,15 @@ struct SwiftModelWorld : RoutedWorld {
     return world.run(gateway.metadata().list_versions(Context(), request)).value().versions;
   }
   BucketCount count(BucketId bucket) { return world.run(gateway.metadata().counts(Context(), {{bucket}})).value().counts.at(0); }
-  void raise() {
-    for (const GroupId group : groups.all()) groups.at(group).apply(raise_level(kLevelSwift));
-    raised = true;
-  }
 
   void change(BucketId bucket, Versioning versioning) {
     const std::string key = any_text(1, 3);
-    const WallMicros delete_at = raised && below(2) == 0 ? world.clock().wall() + below(1000) - 500 : 0;
+    const WallMicros delete_at = is_upgraded && below(2) == 0 ? world.clock().wall() + below(1000) - 500 : 0;
     const auto current = get(bucket, key);
     const std::uint64_t kind = below(10);
     if (kind == 0) {
       commit(under(versioning, remove(bucket, key)));
-    } else if (kind == 1 && raised) {
+    } else if (kind == 1 && is_upgraded) {
       commit(post(bucket, key, delete_at));
     } else if (kind == 2 && current) {
       commit(under(versioning, rename(bucket, key, key + "b", current->version.sequence())));
@@ -175,7 +170,6 @@ struct SwiftModelWorld : RoutedWorld {
     CHECK(listed_prefixes == prefixes);
   }
 
-  bool raised = false;
   std::optional<GroupId> pending;
   bool carried_out = false;
 };
@@ -189,12 +183,12 @@ TEST_CASE("counts, expiry and listings in both directions agree with the version
   const std::vector<BucketId> buckets{w.make_bucket("plain"), w.make_bucket("versioned"), w.make_bucket("mixed")};
   for (int step = 0; step < 400; ++step) {
     CAPTURE(step);
-    if (step == (seed - 1) * 20) w.raise();
+    if (step == (seed - 1) * 20) w.upgrade();
     const std::size_t which = w.below(buckets.size());
     const Versioning versioning = which < 2 ? static_cast<Versioning>(which) : static_cast<Versioning>(1 + w.below(2));
     w.change(buckets[which], versioning);
     if (w.below(8) == 0) w.divide(buckets[which]);
-    if (!w.raised || step % 5 != 0) continue;
+    if (!w.is_upgraded || step % 5 != 0) continue;
     w.check_counts_and_expiry(buckets);
     w.check_objects(buckets[which]);
     w.check_versions(buckets[which]);
@@ -208,7 +202,7 @@ TEST_CASE("old objects are counted once, whatever is written and split while the
   const BucketId large = w.make_bucket("large");
   w.commit(put(first, "k", "x"));
   put_old_objects(large, [&](Command command) { w.groups.at(0).apply(std::move(command)); });
-  w.raise();
+  w.upgrade();
   CHECK(w.count(first) == BucketCount{1, 1});
   CHECK_FALSE(w.count(large).complete);
   w.commit(remove(large, "0100000"));  // counted already
@@ -225,7 +219,7 @@ TEST_CASE("old objects are counted once, whatever is written and split while the
 
 TEST_CASE("no count or expiry row is left where a bucket was deleted or split off") {
   SwiftModelWorld w;
-  w.raise();
+  w.upgrade();
   const BucketId deleted = w.make_bucket("deleted");
   const BucketId moved = w.make_bucket("moved");
   for (const BucketId bucket : {deleted, moved}) w.commit(expiring(put(bucket, "x", "x"), 1));

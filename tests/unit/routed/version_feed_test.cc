@@ -9,7 +9,6 @@
 #include <utility>
 #include <vector>
 
-#include "metadata/level.h"
 #include "tests/unit/metadata/random_commands.h"
 #include "tests/unit/metadata/swift_commands.h"
 #include "tests/unit/routed/merging.h"
@@ -37,7 +36,7 @@ std::string comparable(Version version) {
 
 struct FeedWorld : RoutedWorld {
   explicit FeedWorld(std::uint64_t seed = 1, bool disk = false) : RoutedWorld(seed) {
-    groups.at(0).apply(raise_level(kLevelFollowers));
+    upgrade();
     Command command = create_bucket("followed");
     command.mutable_create_bucket()->set_disk(disk);
     bucket = commit(command).bucket().id();
@@ -255,17 +254,15 @@ TEST_CASE("a cursor that was put back has expired, also when the changes that it
   CHECK(consumer.pull().gap);
 }
 
-TEST_CASE("below level 2, a position inside a range is released as by a replica of release 0.2.0") {
-  const Level level = GENERATE(kLevelFollowers, kLevelMerges);
+TEST_CASE("a position inside a range does not release the version log of the whole range") {
   FeedWorld w;
-  w.groups.at(0).apply(raise_level(level));
   FeedConsumer consumer(w, "backup");
   consumer.catch_up();
   w.commit(put(w.bucket, "z", "1"));
   consumer.pull();
   consumer.cursor.mutable_spans(0)->set_start("m");
   consumer.release();
-  CHECK(w.rows(Table::other, keys::all_version_logs()) == (level == kLevelMerges ? 1 : 0));
+  CHECK(w.rows(Table::other, keys::all_version_logs()) == 1);
 }
 
 TEST_CASE("a version that becomes current again behind a scan is not missed") {
@@ -307,10 +304,6 @@ TEST_CASE("the changes of a deleted bucket stay readable, and a destruction drop
   REQUIRE(w.commit(delete_bucket("followed")).outcome() == APPLIED);
   w.trim(1);
   CHECK(w.rows(Table::manifests) == 1100);
-  Command level;
-  level.mutable_set_cluster_state()->mutable_state()->set_level(kLevelFollowers);
-  level.mutable_set_cluster_state()->set_expected_version(w.groups.state().version);
-  REQUIRE(w.commit(level).outcome() == APPLIED);
   w.world.run(gateway::upkeep::drop_holds(Context(), w.gateway.metadata(), w.bucket)).value();
   CHECK(w.rows(Table::manifests) == 0);
   consumer.catch_up();
