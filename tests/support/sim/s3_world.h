@@ -17,7 +17,7 @@
 #include "gateway/s3/s3_handler.h"
 #include "tests/support/fakes/fake_exchange.h"
 #include "tests/support/fakes/memory_data.h"
-#include "tests/support/fakes/memory_metadata.h"
+#include "tests/support/fakes/newest_level.h"
 #include "tests/support/helpers/s3_signer.h"
 #include "tests/support/sim/sim.h"
 
@@ -120,7 +120,9 @@ struct S3World {
   explicit S3World(gateway::s3::Options options = {}, gateway::audit::Trail* audit = nullptr)
       : metadata(clock), data(metadata),
         layer(options, metadata, data, credentials, clock, rng, {audit, &meter, nullptr, &check_code}),
-        handler(std::move(options), layer, metrics, {[this] { return ready; }}) {}
+        handler(std::move(options), layer, metrics, {[this] { return ready; }}) {
+    raise_to_newest_level(metadata);
+  }
 
   Answer run(FakeExchange& exchange) {
     sim::SimWorld world(1);

@@ -13,20 +13,8 @@ struct DeviceWorld : IamWorld {
 
 }  // namespace
 
-TEST_CASE("no device is stored below level 1, where an old node would let it reach flat buckets") {
-  DeviceWorld w;
-  const iam::IdentityPtr bob = w.who(w.make_user("bob").id);
-  const Error refused = w.add_device(bob, "laptop").error();
-  CHECK(refused.code == Errc::conflict);
-  CHECK(refused.message.find("gabion admin upgrade finish") != std::string::npos);
-  CHECK(w.here.directory.tenant("default")->user(bob->id)->keys_size() == 1);
-  w.finish_upgrade();
-  CHECK(w.add_device(bob, "laptop").has_value());
-}
-
 TEST_CASE("a device is its user with the user's groups, narrowed, also after a rotation") {
   DeviceWorld w;
-  w.finish_upgrade();
   auto& accounts = w.here.accounts;
   const iam::NewKey own = w.make_user("bob");
   const iam::IdentityPtr bob = w.who(own.id);
@@ -46,7 +34,6 @@ TEST_CASE("a device is its user with the user's groups, narrowed, also after a r
 
 TEST_CASE("a user has at most 50 devices, which leave room for other keys") {
   DeviceWorld w;
-  w.finish_upgrade();
   const iam::IdentityPtr bob = w.who(w.make_user("bob").id);
   for (std::size_t i = 0; i < iam::kDevicesMax; ++i) REQUIRE(w.add_device(bob, "phone").has_value());
   CHECK(w.add_device(bob, "phone").error().code == Errc::too_large);
@@ -55,7 +42,6 @@ TEST_CASE("a user has at most 50 devices, which leave room for other keys") {
 
 TEST_CASE("no device is made with a replaced password, for a user's successor, or with a bad name") {
   DeviceWorld w;
-  w.finish_upgrade();
   const iam::IdentityPtr bob = w.who(w.make_user("bob").id);
   CHECK(w.add_device(bob, "laptop", 1).error().code == Errc::denied);
   for (const std::string& name : {std::string(), std::string("a\nb"), std::string("\xff"), std::string(129, 'x')}) {
@@ -68,7 +54,6 @@ TEST_CASE("no device is made with a replaced password, for a user's successor, o
 
 TEST_CASE("a master key rotation reseals more devices than one command can hold") {
   DeviceWorld w;
-  w.finish_upgrade();
   std::vector<std::string> devices;
   for (int i = 0; i < 45; ++i) {
     const std::string name = "user" + std::to_string(i);

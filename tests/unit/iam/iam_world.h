@@ -5,8 +5,7 @@
 
 #include "gateway/iam/accounts.h"
 #include "gateway/iam/passwords.h"
-#include "metadata/level.h"
-#include "tests/support/fakes/memory_metadata.h"
+#include "tests/support/fakes/newest_level.h"
 #include "tests/support/sim/sim.h"
 
 namespace gabion::test {
@@ -54,6 +53,8 @@ struct Gateway {
 
 class IamWorld {
  public:
+  IamWorld() { raise_to_newest_level(metadata); }
+
   template <class T>
   T run(task<T> work) {
     return world.run(std::move(work));
@@ -74,13 +75,6 @@ class IamWorld {
     const iam::Holder holder{iam::Holder::Kind::user, name};
     REQUIRE(run(here.accounts.attach_policy(Context(), root(), holder, kAdministrator)).has_value());
     return run(here.accounts.create_key(Context(), root(), name, "", "")).value();
-  }
-  void finish_upgrade() {
-    metadata::Command raise, announce;
-    raise.mutable_raise_level()->set_level(metadata::kNewestLevel);
-    announce.mutable_set_cluster_state()->mutable_state()->set_level(metadata::kNewestLevel);
-    metadata.apply(raise);
-    REQUIRE(metadata.apply(announce).outcome() == metadata::APPLIED);
   }
   iam::Actor as(const std::string& key) { return iam::Actor(who(here, key)); }
 

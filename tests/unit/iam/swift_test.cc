@@ -21,8 +21,6 @@ struct SwiftAccountWorld : IamWorld {
 
 TEST_CASE("the metadata of a Swift account is sealed, bounded, and known at once where it was changed") {
   SwiftAccountWorld w;
-  CHECK(w.append(w.here, "x").error().message.find("gabion admin upgrade finish") != std::string::npos);
-  w.finish_upgrade();
   REQUIRE(w.append(w.here, "first secret").has_value());
   CHECK(w.here.directory.swift_account("default").value().content == "first secret");
   REQUIRE(w.append(w.there, ", second").has_value());
@@ -38,7 +36,6 @@ TEST_CASE("account metadata and secrets of documents survive a new master key") 
     return w.run(gateway.accounts.seal_secret(Context(), "default", secret, "photos"));
   };
   CHECK(seal(w.here, "x").error().code == Errc::conflict);
-  w.finish_upgrade();
   REQUIRE(w.append(w.here, "content").has_value());
   const std::string first = seal(w.here, "first key").value();
   CHECK(w.there.directory.open_secret("default", first, "photos").error().code == Errc::not_found);
@@ -63,7 +60,6 @@ TEST_CASE("any Swift container can have limits, apart from one whose name differ
   SwiftAccountWorld w;
   REQUIRE(w.limit("photos", 1).has_value());
   CHECK(w.limit("Photos", 2).error().code == Errc::conflict);
-  w.finish_upgrade();
   REQUIRE(w.limit("Photos", 2).has_value());
   CHECK(w.limit(std::string(252, 'x') + " :\xc3\xa4", 3).has_value());
   for (const std::string& bad : std::vector<std::string>{"", "a/b", "\xff", std::string(1, '\0'), std::string(257, 'x')}) {

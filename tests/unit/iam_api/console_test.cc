@@ -318,9 +318,10 @@ TEST_CASE("an identity provider signs in an existing user, by a verified claim o
   CHECK(browser.send("DELETE", "session").empty());
   CHECK_FALSE(thief.is_in());
 
-  // Only an account that the company manages gets as far as the creation, for which this cluster's level is too low.
+  // Only an account that the company manages gets a new user.
   CHECK(finish({{"sub", "8"}, {"email", "bob@corp.example"}}, signer) == "AccessDenied");
-  CHECK(finish({{"sub", "8"}, {"email", "bob@corp.example"}, {"hd", "corp.example"}}, signer) == "InvalidRequest");
+  REQUIRE(finish({{"sub", "8"}, {"email", "bob@corp.example"}, {"hd", "corp.example"}}, signer).empty());
+  CHECK(browser.answer["session"].at("user") == "bob@corp.example");
 }
 
 }  // namespace

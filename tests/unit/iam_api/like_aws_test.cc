@@ -128,8 +128,6 @@ TEST_CASE("session tags need sts:TagSession, override the role's, and pass down 
   world.call(world.root, "Action=TagRole&RoleName=tagged&Tags.member.1.Key=team&Tags.member.1.Value=blue");
   world.allow("tagged",
               R"({"Effect":"Allow","Action":"s3:GetObject","Resource":"arn:aws:s3:::homes/${aws:PrincipalTag/team}/*"})");
-  CHECK(world.call(bob, assume + "tagged" + red).code() == "NotImplemented");
-  world.finish_upgrade();
   CHECK(world.call(bob, assume + "plain" + red).text("Message").find("sts:TagSession") != std::string::npos);
   CHECK(world.call(bob, assume + "tagged&Tags.member.1.Key=team&Tags.member.1.Value=boss").status == 403);
   CHECK(world.call(bob, assume + "tagged" + red + "&Tags.member.2.Key=TEAM&Tags.member.2.Value=x").status == 400);

@@ -5,7 +5,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 
-#include "tests/support/fakes/memory_metadata.h"
+#include "tests/support/fakes/newest_level.h"
 #include "tests/support/sim/sim.h"
 #include "tests/unit/metadata/commands.h"
 
@@ -30,6 +30,7 @@ class UsageSource final : public MemoryMetadata {
 
 struct UsageWorld {
   UsageWorld() {
+    raise_to_newest_level(source);
     for (int i = 0; i < 100; ++i) {
       buckets.push_back(source.apply(metadata::test::create_bucket(fmt::format("b{}", i))).bucket().id());
       write(buckets.back(), "k", "", 1);
@@ -93,14 +94,15 @@ TEST_CASE("the copy of the usage equals a full read after any changes and failur
   }
 }
 
-TEST_CASE("after a split the usage is not trusted until the group has removed what it lost") {
+TEST_CASE("after a split the usage leaves out what the group lost, also before that is removed") {
   UsageWorld w;
   w.source.on_split = [](const metadata::SplitRange&, const std::shared_ptr<metadata::MemoryImage>&) {};
   metadata::Command split;
   split.mutable_split_range()->set_at(metadata::keys::rows_from(w.buckets[60], ""));
   split.mutable_split_range()->set_child(1);
   REQUIRE(w.source.apply(split).outcome() == metadata::APPLIED);
-  CHECK(w.refresh().error().code == Errc::conflict);
+  REQUIRE(w.refresh().has_value());
+  CHECK(w.usage.buckets().size() == 60);
   metadata::Command trim;
   trim.mutable_trim_range()->set_limit(1000);
   while (w.source.apply(trim).more()) continue;

@@ -17,7 +17,7 @@
 #include "gateway/links/zip_download.h"
 #include "gateway/usage/books.h"
 #include "tests/support/fakes/memory_data.h"
-#include "tests/support/fakes/memory_metadata.h"
+#include "tests/support/fakes/newest_level.h"
 #include "tests/support/sim/sim.h"
 
 namespace gabion::test {
@@ -43,6 +43,8 @@ class SlowMetadata final : public MemoryMetadata {
 };
 
 struct LinkWorld {
+  LinkWorld() { raise_to_newest_level(metadata); }
+
   metadata::BucketId create_bucket(const std::string& name) {
     metadata::Command command;
     command.mutable_create_bucket()->set_name(name);

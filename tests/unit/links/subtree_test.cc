@@ -24,9 +24,6 @@ class RootCall final : public objects::Call {
 // "a/s/" is shared. "b/s/" has the same names.
 struct TwinTrees {
   TwinTrees() {
-    metadata::Command raise;
-    raise.mutable_raise_level()->set_level(metadata::kLevelDisks);
-    s3.metadata.apply(raise);
     objects::NewDisk disk;
     disk.name = "team";
     RootCall creation;

@@ -3,7 +3,6 @@
 
 #include "gateway/limits/limiter.h"
 #include "gateway/objects/container_acl.h"
-#include "metadata/level.h"
 #include "tests/support/sim/s3_world.h"
 #include "tests/unit/s3/identities.h"
 
@@ -32,9 +31,6 @@ std::string_view code_of(const Outcome<T>& outcome) {
 // The bucket "box" of the tenant "acme", opened for a listing and nothing else.
 struct LayerWorld : test::S3World {
   explicit LayerWorld(iam::IdentityPtr caller = iam::root_of("acme", "default")) : call(std::move(caller)) {
-    metadata::Command raise;
-    raise.mutable_raise_level()->set_level(metadata::kLevelSwift);
-    metadata.apply(raise);
     put("/box");
     reopen();
   }

@@ -10,7 +10,6 @@
 #include "gateway/webdav/set_aside.h"
 #include "gateway/webdav/share_names.h"
 #include "gateway/webdav/webdav_handler.h"
-#include "metadata/level.h"
 #include "tests/support/sim/s3_world.h"
 
 namespace gabion::gateway::webdav {
@@ -83,19 +82,14 @@ struct LockingGateway {
   ShareNames names{layer, directory};
   WebDavMetrics metrics;
   Authenticator authenticator{layer};
-  WebDavHandler dav_handler{{layer, locks, running, set_aside, mover, names},
-                            authenticator,
-                            metrics,
-                            [](std::string_view) { return false; },
-                            [] { return true; }};
+  WebDavHandler dav_handler{
+      {layer, locks, running, set_aside, mover, names}, authenticator, metrics, [](std::string_view) { return false; }};
   s3::S3Handler s3_handler{{}, layer, world.metrics, {[] { return true; }}};
 };
 
 struct TwoGateways {
   TwoGateways() {
     metadata::Command command;
-    command.mutable_raise_level()->set_level(metadata::kLevelDiskMoves);
-    world.metadata.apply(command);
     command.mutable_create_bucket()->set_name(objects::bucket_record(world.credentials, "disk", "acme"));
     command.mutable_create_bucket()->set_owner("acme");
     command.mutable_create_bucket()->set_disk(true);

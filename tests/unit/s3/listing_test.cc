@@ -182,12 +182,13 @@ TEST_CASE("a listing passes by very many deleted keys, or says where to go on") 
   options.list_patience = patient ? std::chrono::seconds(10) : Duration::zero();
   S3World world(options);
   world.put("/bucket");
+  const metadata::BucketId bucket = sim::SimWorld(1).run(world.metadata.buckets(Context())).value().at(0).id();
   metadata::Version version;
   version.set_delete_marker(true);
   metadata::Changes changes;
   auto& objects = changes[static_cast<std::size_t>(metadata::Table::objects)];
   const std::string deleted = version.SerializeAsString();
-  for (int i = 0; i < 11'000; ++i) objects[metadata::keys::object_row(1, fmt::format("dir/{:05}", i))] = deleted;
+  for (int i = 0; i < 11'000; ++i) objects[metadata::keys::object_row(bucket, fmt::format("dir/{:05}", i))] = deleted;
   REQUIRE(world.metadata.store().write(changes).has_value());
   world.put("/bucket/dir/last", "x");
   std::string from;

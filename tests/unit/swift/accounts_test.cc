@@ -1,5 +1,6 @@
 // Swift accounts, and what the handler does for every request.
 #include "gateway/iam/stand_in.h"
+#include "gateway/objects/container.pb.h"
 #include "gateway/swift/request.h"
 #include "tests/unit/swift/swift_world.h"
 
@@ -28,14 +29,6 @@ TEST_CASE("swift: an account name without the prefix is not the caller's own acc
   CHECK(world.put("/photos/b", "", {{"x-copy-from", "photos/a"}, {"x-copy-from-account", "acme"}}).status == 403);
   world.root = "/v1/acme";
   CHECK(world.get("/photos/a").status == 403);
-}
-
-TEST_CASE("swift: below its feature level the API names the command that enables it") {
-  SwiftWorld world;
-  world.level_reached = false;
-  const Answer answer = world.put("/photos");
-  CHECK(answer.status == 501);
-  CHECK(answer.body.find("gabion admin upgrade finish") != std::string::npos);
 }
 
 TEST_CASE("swift: responses carry a transaction id, and requests are audited and counted") {
@@ -178,14 +171,11 @@ TEST_CASE("swift: a user with a Deny statement neither sees nor sets TempURL key
 
 TEST_CASE("swift: a key without a creator allows only what all who could have seen it may do") {
   SwiftWorld world;
-  world.level = metadata::kLevelSwift;
   for (const std::string container : {"/open", "/payroll"}) {
     world.put(container);
     world.put(container + "/a", "text");
   }
-  const auto set_key = [&] {
-    world.grant = {};
-    REQUIRE(world.post("", {{"x-account-meta-temp-url-key", "secret"}}).status == 204);
+  const auto use_key = [&] {
     auto settings = world.sim.run(world.handler.settings(Context(), "AUTH_acme", "")).value();
     world.grant.identity = iam::make_stand_in(world.directory, "acme", "tempurl", iam::StandInRights::full);
     world.grant.creator = settings.account_creators["temp-url-key"];
@@ -196,19 +186,29 @@ TEST_CASE("swift: a key without a creator allows only what all who could have se
     const std::string policy = R"({"Statement":{"Effect":"Allow","Action":"s3:*",)" + resources + "}}";
     REQUIRE(world.sim.run(world.accounts.put_inline_policy(Context(), actor, {iam::Holder::Kind::user, name}, "p", policy)));
   };
-  set_key();
+  const iam::Accounts::SwiftEdit store_key_alone = [](std::string& content) {
+    gateway::objects::Account account;
+    metadata::Pair& key = *account.add_metadata();
+    key.set_name("temp-url-key");
+    key.set_value("secret");
+    content = account.SerializeAsString();
+    return Result<void>();
+  };
+  REQUIRE(world.sim.run(world.accounts.change_swift(Context(), "acme", store_key_alone)));
+  use_key();
   CHECK(world.grant.creator.empty());
   add_user("ann", R"("Resource":"arn:aws:s3:::open/*")");
   CHECK(world.get("/payroll/a").body == "text");
   add_user("dev", R"("NotResource":"arn:aws:s3:::payroll/*")");
   CHECK(world.get("/open/a").body == "text");
   CHECK(world.get("/payroll/a").status == 401);
-  world.level = metadata::kLevelRights;
-  set_key();
+  world.grant = {};
+  REQUIRE(world.post("", {{"x-account-meta-temp-url-key", "secret"}}).status == 204);
+  use_key();
   CHECK(world.get("/payroll/a").body == "text");
 }
 
-TEST_CASE("swift: a user with a quota sets a TempURL key only after the upgrade is finished") {
+TEST_CASE("swift: a user with a quota can set a TempURL key") {
   SwiftWorld world;
   world.token = world.add_user("ann");
   const iam::Accounts::Edit edit = [](iam::TenantData& data) {
@@ -218,15 +218,10 @@ TEST_CASE("swift: a user with a quota sets a TempURL key only after the upgrade 
     return Result<void>();
   };
   REQUIRE(world.sim.run(world.accounts.change(Context(), iam::Actor(iam::root_of("default"), "acme"), edit)));
-  world.level = metadata::kLevelSwift;
-  const Answer refused = world.post("", {{"x-account-meta-temp-url-key", "secret"}});
-  CHECK(refused.status == 403);
-  CHECK(refused.body.find("gabion admin upgrade finish") != std::string::npos);
-  world.level = metadata::kLevelRights;
   CHECK(world.post("", {{"x-account-meta-temp-url-key", "secret"}}).status == 204);
 }
 
-TEST_CASE("swift: the segments of a manifest that an earlier release locked are not deleted with it") {
+TEST_CASE("swift: the segments of a manifest that is stored with a lock are not deleted with it") {
   SwiftWorld world;
   world.use_default_tenant();
   REQUIRE(world.s3("PUT", "/vault", {{"x-amz-bucket-object-lock-enabled", "true"}}).status == 200);

@@ -11,7 +11,6 @@
 #include "gateway/swift/auth/authenticator.h"
 #include "gateway/swift/auth/tokens.h"
 #include "gateway/swift/swift_handler.h"
-#include "metadata/level.h"
 #include "tests/support/fakes/fake_trail.h"
 #include "tests/support/sim/s3_world.h"
 
@@ -27,11 +26,7 @@ class SwiftWorld {
   using Headers = S3World::Headers;
 
   SwiftWorld() {
-    metadata::Command raise, announce;
-    raise.mutable_raise_level()->set_level(metadata::kLevelSwift);
-    announce.mutable_set_cluster_state()->mutable_state()->set_level(metadata::kLevelSwift);
-    metadata.apply(raise);
-    metadata.apply(announce);
+    raise_to_newest_level(metadata);
     operator_token = token_of(std::string(kAccessKey), std::string(kSecretKey));
     token = owner_token = add_tenant("acme");
   }
@@ -91,8 +86,6 @@ class SwiftWorld {
   std::string token;  // empty: anonymous
   std::string owner_token, operator_token;
   swift::Grant grant;
-  bool level_reached = true;
-  metadata::Level level = metadata::kNewestLevel;  // as the object layer sees it
 
   sim::SimWorld sim{1};
   MemoryMetadata metadata{sim.clock()};
@@ -105,7 +98,7 @@ class SwiftWorld {
   swift::Tokens tokens{directory, sim.clock(), {master, kTokenLifetime}};
   swift::Authenticator authenticator{tokens, nullptr, {"acme:glance"}};
   swift::SwiftMetrics metrics;
-  swift::SwiftHandler handler{{layer, accounts, authenticator, true}, metrics, [this] { return level_reached; }};
+  swift::SwiftHandler handler{{layer, accounts, authenticator, true}, metrics};
   gateway::s3::S3Metrics s3_metrics;
   gateway::s3::S3Handler s3_handler{s3_options(), layer, s3_metrics, {[] { return true; }}};
 
@@ -119,7 +112,6 @@ class SwiftWorld {
   gateway::objects::Companions companions() {
     gateway::objects::Companions out;
     out.audit = &trail;
-    out.level = [this] { return level; };
     return out;
   }
   static gateway::s3::Options s3_options() {

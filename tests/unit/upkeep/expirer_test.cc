@@ -2,7 +2,7 @@
 #include "gateway/upkeep/expirer.h"
 
 #include "common/log.h"
-#include "metadata/level.h"
+#include "tests/support/fakes/newest_level.h"
 #include "tests/unit/metadata/swift_commands.h"
 #include "tests/unit/routed/routed_world.h"
 
@@ -14,17 +14,11 @@ using gateway::upkeep::Expirer;
 struct ExpiryWorld : RoutedWorld {
   explicit ExpiryWorld(WallMicros keep_us = 0) : expirer(gateway.metadata(), world.clock(), keep_us, [this] { return leads; }) {
     log::set_level(log::Level::off);
+    upgrade();
     expirer.start(world.executor());
   }
   ~ExpiryWorld() { world.run(expirer.stop()); }
 
-  void finish_upgrade() {
-    commit(raise_level(kLevelSwift));
-    Command command;
-    command.mutable_set_cluster_state()->mutable_state()->set_level(kLevelSwift);
-    command.mutable_set_cluster_state()->set_expected_version(groups.state().version);
-    REQUIRE(commit(command).outcome() == APPLIED);
-  }
   WallMicros in(int seconds) { return world.clock().wall() + seconds * 1'000'000LL; }
   void pass(int seconds) { world.run_for(std::chrono::seconds(seconds)); }
   BucketCount count(BucketId bucket) { return world.run(gateway.metadata().counts(Context(), {{bucket}})).value().counts.at(0); }
@@ -37,7 +31,6 @@ struct ExpiryWorld : RoutedWorld {
 
 TEST_CASE("expired objects of all groups are deleted within seconds, and no others") {
   ExpiryWorld w;
-  w.finish_upgrade();
   const BucketId bucket = w.make_bucket("b");
   const WallMicros soon = w.in(20);
   for (int i = 0; i < 700; ++i) w.commit(expiring(put(bucket, std::to_string(i), "x"), soon));
@@ -57,7 +50,6 @@ TEST_CASE("expired objects of all groups are deleted within seconds, and no othe
 
 TEST_CASE("an object that is replaced or prolonged while it is swept stays, and a failed deletion is repeated") {
   ExpiryWorld w;
-  w.finish_upgrade();
   const BucketId bucket = w.make_bucket("b");
   for (const char* key : {"due", "prolonged", "replaced"}) w.commit(expiring(put(bucket, key, "x"), w.in(1)));
   auto& root = w.groups.at(0);
@@ -75,7 +67,6 @@ TEST_CASE("an object that is replaced or prolonged while it is swept stays, and 
 
 TEST_CASE("expiry hides a version of a versioned bucket behind a marker, and never removes a locked one") {
   ExpiryWorld w;
-  w.finish_upgrade();
   Command create = create_bucket("versioned");
   create.mutable_create_bucket()->set_object_lock(true);
   const BucketId versioned = w.commit(create).bucket().id();
@@ -100,7 +91,6 @@ TEST_CASE("expiry hides a version of a versioned bucket behind a marker, and nev
 
 TEST_CASE("the expirer asks little when idle, and does nothing when paused or on a node that does not lead") {
   ExpiryWorld w;
-  w.finish_upgrade();
   const BucketId bucket = w.make_bucket("b");
   w.pass(5);
   const std::uint64_t before = w.groups.answered;
@@ -118,28 +108,24 @@ TEST_CASE("the expirer asks little when idle, and does nothing when paused or on
   CHECK(w.text(bucket, "k") == "(none)");
 }
 
-TEST_CASE("the expirer sends nothing new at level 0, and has the old objects counted after the upgrade even if paused") {
-  ExpiryWorld w;
-  const BucketId bucket = w.make_bucket("b");
-  put_old_objects(bucket, [&](Command command) { w.groups.at(0).apply(std::move(command)); });
-  int new_reads = 0;
-  w.groups.before_read = [&](ReadRequest request) -> task<void> {
-    new_reads += request.has_expired() ? 1 : 0;
-    co_return;
-  };
-  w.pass(10);
-  CHECK(new_reads == 0);
-  w.groups.before_read = nullptr;
-  w.expirer.set_paused(true);
-  w.finish_upgrade();
-  CHECK_FALSE(w.count(bucket).complete);
-  w.pass(10);
-  CHECK(w.count(bucket) == BucketCount{kOldObjects, 2 * kOldObjects});
+TEST_CASE("the expirer has the objects of level 0 counted, even if it is paused") {
+  sim::SimWorld world(1);
+  gabion::test::MemoryMetadata group(world.clock());
+  const BucketId bucket = group.apply(create_bucket("b")).bucket().id();
+  put_old_objects(bucket, [&](Command command) { group.apply(std::move(command)); });
+  gabion::test::raise_to_newest_level(group);
+  const auto count = [&] { return world.run(group.counts(Context(), {{bucket}})).value().counts.at(0); };
+  CHECK_FALSE(count().complete);
+  Expirer expirer(group, world.clock(), 0, [] { return true; });
+  expirer.set_paused(true);
+  expirer.start(world.executor());
+  world.run_for(std::chrono::seconds(10));
+  CHECK(count() == BucketCount{kOldObjects, 2 * kOldObjects});
+  world.run(expirer.stop());
 }
 
 TEST_CASE("expired objects are kept for the configured time") {
   ExpiryWorld w(100'000'000);
-  w.finish_upgrade();
   const BucketId bucket = w.make_bucket("b");
   w.commit(expiring(put(bucket, "k", "x"), w.in(1)));
   w.pass(90);
@@ -150,7 +136,6 @@ TEST_CASE("expired objects are kept for the configured time") {
 
 TEST_CASE("a write under a clock that was a year ahead does not postpone later expiry") {
   ExpiryWorld w;
-  w.finish_upgrade();
   const BucketId bucket = w.make_bucket("b");
   Command early = put(bucket, "early", "x");
   early.set_time_us(w.in(365 * 86400));
@@ -162,7 +147,6 @@ TEST_CASE("a write under a clock that was a year ahead does not postpone later e
 
 TEST_CASE("a group that does not answer hardly delays expiry in the others") {
   ExpiryWorld w;
-  w.finish_upgrade();
   const BucketId bucket = w.make_bucket("b");
   for (int i = 0; i < 2000; ++i) w.commit(expiring(put(bucket, std::to_string(i), "x"), w.in(600)));
   w.groups.split(bucket, "z");

@@ -14,15 +14,7 @@ using gateway::upkeep::Follower;
 
 class FollowerWorld final : public RoutedWorld, Follower::Sink {
  public:
-  FollowerWorld() {
-    auto current = groups.state();
-    current.state.set_level(kLevelDisks);
-    Command set;
-    *set.mutable_set_cluster_state()->mutable_state() = current.state;
-    set.mutable_set_cluster_state()->set_expected_version(current.version);
-    REQUIRE(commit(raise_level(kLevelDisks)).outcome() == APPLIED);
-    REQUIRE(commit(set).outcome() == APPLIED);
-  }
+  FollowerWorld() { upgrade(); }
 
   void write(const std::string& key) { REQUIRE(commit(put(bucket, key, "v")).outcome() == APPLIED); }
   void trim_journal(GroupId group) {

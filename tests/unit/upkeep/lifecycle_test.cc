@@ -3,9 +3,8 @@
 
 #include "common/log.h"
 #include "gateway/upkeep/lifecycle.h"
-#include "metadata/level.h"
 #include "tests/support/fakes/memory_data.h"
-#include "tests/support/fakes/memory_metadata.h"
+#include "tests/support/fakes/newest_level.h"
 #include "tests/support/sim/sim.h"
 
 namespace gabion::test {
@@ -17,7 +16,10 @@ using std::chrono::minutes;
 
 class LifecycleWorld {
  public:
-  LifecycleWorld() { log::set_level(log::Level::off); }
+  LifecycleWorld() {
+    log::set_level(log::Level::off);
+    raise_to_newest_level(metadata);
+  }
   ~LifecycleWorld() {
     for (auto& [node, worker] : workers_) world.run(worker->stop());
   }
@@ -211,9 +213,6 @@ TEST_CASE("objects go soon after the midnight at which they are due, and others 
 
 TEST_CASE("a size filter judges a link by its content, and leaves it alone if that size is unknown") {
   LifecycleWorld world;
-  metadata::Command raise;
-  raise.mutable_raise_level()->set_level(metadata::kLevelSwift);
-  world.apply(raise);
   const auto bucket = world.make_bucket("photos");
   const auto put_link = [&](const std::string& key, metadata::LinkKind kind, std::uint64_t size) {
     metadata::Command command;

@@ -5,7 +5,7 @@
 
 #include "common/log.h"
 #include "gateway/upkeep/notifier.h"
-#include "tests/support/fakes/memory_metadata.h"
+#include "tests/support/fakes/newest_level.h"
 #include "tests/support/sim/sim.h"
 
 namespace gabion::test {
@@ -18,6 +18,7 @@ class NotifierWorld {
  public:
   NotifierWorld() {
     log::set_level(log::Level::off);
+    raise_to_newest_level(metadata);
     create("photos");
   }
   // The other functions are about this bucket from then on.
@@ -270,9 +271,6 @@ TEST_CASE("an internal journal entry is no event") {
 
 TEST_CASE("events that are trimmed while the target is down are counted as a loss") {
   NotifierWorld world;
-  metadata::Command level;
-  level.mutable_raise_level()->set_level(metadata::kLevelDisks);
-  world.metadata.apply(level);
   world.notify({"s3:ObjectCreated:*"});
   world.away = true;
   world.start(1);
@@ -344,7 +342,7 @@ TEST_CASE("the events of a deleted bucket are still told, also by another node, 
     world.world.run_for(seconds(120));
     CHECK(world.heard == (trimmed ? "" : "+a -a "));
     CHECK((world.metrics(2).find("gabion_events_losses_total{target=\"hook\"} 1\n") != std::string::npos) == trimmed);
-    CHECK(world.records() == 1);  // of the worker
+    CHECK(world.records() == (trimmed ? 2U : 1U));  // of the worker, and the status that reports the loss
   }
 }
 

@@ -31,7 +31,6 @@ class World : public S3World {
     options.meter = &meter;
     options.clock = &clock;
     options.source = source;
-    options.has_hosting_level = [] { return true; };
     options.leads = [leads] { return leads; };
     return std::make_unique<usage::Bookkeeper>(std::move(options));
   }
