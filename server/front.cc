@@ -136,12 +136,7 @@ Result<void> Front::open_console() {
   options.admin = &console_admin_;
   options.audit = storage_.audit();
   options.health = [this](Context ctx) { return notices_->health(ctx); };
-  options.rights_level_reached = [this] { return storage_.level() >= metadata::kLevelRights; };
-  // Nodes of the previous release would take the command for that of a flat bucket.
-  const auto create = home_disk_hook(objects_.layer());
-  options.on_sign_in = [this, create](gateway::http::Exchange& exchange, gateway::iam::IdentityPtr user) -> task<void> {
-    if (storage_.level() >= metadata::kLevelDisks) co_await create(exchange, std::move(user));
-  };
+  options.on_sign_in = home_disk_hook(objects_.layer());
   TRY(console_, NodeConsole::open({config_, people_, web_, std::move(options), *admin_iam_, storage_}));
   return {};
 }

@@ -142,7 +142,7 @@ task<void> Console::serve_api(http::Exchange& exchange) {
     exchange.set_header("Clear-Site-Data", R"("cache")");  // the thumbnails
   }
   if (visit.change == Visit::Change::began && result) {
-    if (options_.rights_level_reached()) co_await note_session(backend_, exchange, *visit.visitor);
+    co_await note_session(backend_, exchange, *visit.visitor);
     exchange.set_header("Set-Cookie", set_cookie(visit.head, visit.visitor->cookie(), visit.visitor->stay_seconds()));
     (*result)["key"] = visit.visitor->key();
   }
@@ -342,7 +342,7 @@ task<Outcome<>> Console::enter(Visit& visit, json::object body) const {
 task<Outcome<>> Console::leave(Visit& visit) const {
   visit.change = Visit::Change::ended;
   if (!visit.visitor) co_return Outcome<>();
-  const auto left = co_await sign_in_.leave(visit.exchange.context(), *visit.visitor, !options_.rights_level_reached());
+  const auto left = co_await sign_in_.leave(visit.exchange.context(), *visit.visitor);
   if (left) co_return Outcome<>();
   co_return Failure(s3::kServiceUnavailable, "This browser was signed out, but the server could not end the session.");
 }

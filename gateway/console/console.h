@@ -40,7 +40,6 @@ class Console final : public http::Route {
     const OpenId* openid = nullptr;
     Installers* installers = nullptr;
     std::function<task<void>(http::Exchange&, iam::IdentityPtr)> on_sign_in;  // runs before the response; may be empty
-    std::function<bool()> rights_level_reached = [] { return true; };         // then a sign-out ends a single session
     std::function<task<json::object>(Context)> health;                        // for the operators' banner; may be empty
   };
 

@@ -55,7 +55,6 @@ task<Result<json::object>> show_contact(const OwnCall&, const iam::User& user) {
 
 task<Result<json::object>> change_contact(const OwnCall& call, const iam::User& user) {
   const Context ctx = call.exchange.context();
-  CO_CHECK(co_await call.backend.accounts.check_web_level(ctx, "Changing these settings"));
   const bool sets_address = call.body.contains("address");
   if (sets_address) CO_CHECK(co_await check_may_set_address(call, user));
   iam::Contact changed;

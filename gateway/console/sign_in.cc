@@ -119,10 +119,10 @@ Result<Visitor> SignIn::renew(const Visitor& visitor) const {
                visitor.stay_seconds() != 0);
 }
 
-task<Result<void>> SignIn::leave(Context ctx, const Visitor& visitor, bool everywhere) const {
+task<Result<void>> SignIn::leave(Context ctx, const Visitor& visitor) const {
   const iam::IdentityPtr who = visitor.identity;
   const iam::Accounts::Edit edit = [&](iam::TenantData& data) {
-    return iam::api::count_sign_out(data, *who, everywhere ? nullptr : &visitor.claims, backend_.clock.believed());
+    return iam::api::count_sign_out(data, *who, &visitor.claims, backend_.clock.believed());
   };
   // The tenant keeps the count, whatever the user may change.
   const iam::Actor root(iam::root_of(who->tenant, who->account));

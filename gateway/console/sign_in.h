@@ -42,8 +42,8 @@ class SignIn {
   Result<Visitor> find(std::string_view cookie, std::string_view key) const;
   // A new session, after a change of the password has ended the visitor's.
   Result<Visitor> renew(const Visitor& visitor) const;
-  // Ends the visitor's session, or all console sessions of the user or root. `visitor` must outlive the task.
-  task<Result<void>> leave(Context ctx, const Visitor& visitor, bool everywhere) const;
+  // Ends the visitor's session. `visitor` must outlive the task.
+  task<Result<void>> leave(Context ctx, const Visitor& visitor) const;
 
  private:
   Result<Visitor> issue(const iam::TenantPtr& tenant, const iam::Identity& who, iam::api::SessionClaims claims,

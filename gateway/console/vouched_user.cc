@@ -69,8 +69,6 @@ task<Result<std::string>> find_vouched_user(const iam::api::Backend& backend, Co
                                             OpenId::Person person) {
   const auto tenant = co_await backend.accounts.tenant(ctx, settings.tenant);
   if (!tenant) co_return tenant.error().code == Errc::not_found ? no_active_user(person.name) : tenant.error();
-  const Result<void> upgraded = co_await backend.accounts.check_rights_level(ctx, "creating a user at a sign-in");
-  CO_TRY(const bool has_level, co_await backend.accounts.has_people_level(ctx));
   const std::string issuer = fmt::format("{}{} ", iam::kOpenIdPrefix, settings.issuer), external_id = issuer + person.subject;
   if (iam::find_external_user((*tenant)->data(), external_id) == nullptr)
     CO_CHECK(co_await iam::api::check_name_not_reused(backend, *tenant, person.name));
@@ -81,11 +79,10 @@ task<Result<std::string>> find_vouched_user(const iam::api::Backend& backend, Co
       TRY(user, match_by_name(data, issuer, person.name));
     }
     if (user == nullptr && may_create(settings.create_users, person)) {
-      TRY_OK(upgraded);
       const std::string name = iam::unused_user_name(data, iam::user_name_for(person.name));
       TRY(user, iam::provision_user(data, name, external_id, backend.clock.wall(), backend.rng));
     }
-    if (user != nullptr && has_level) {
+    if (user != nullptr) {
       iam::User& changed = *data.users.edit(std::string(user->name()));
       changed.mutable_openid()->set_id(external_id);
       note_sign_in(backend, settings, person, data.tenant, changed);

@@ -51,7 +51,6 @@ task<Result<void>> change_web_settings(OwnCall call) {
   if (iam::api::decide_own(who, facts, kConfigureWebAction, "*") != policy::Decision::allowed) {
     co_return Error(Errc::denied, "These settings need the permission gabion:ConfigureWeb.");
   }
-  CO_CHECK(co_await call.backend.accounts.check_web_level(ctx, "Changing these settings"));
   const iam::Accounts::Edit edit = [&](iam::TenantData& data) {
     return apply_web_settings(call.body, *data.tenant.mutable_web(), call.backend.clock.wall());
   };

@@ -192,10 +192,7 @@ task<Result<metadata::ManifestId>> DeduplicatingWriter::find_or_store(Write& wri
     keep.set_instead_of(known.manifest());
   }
   if (write.given_up) co_return Error(Errc::cancelled, "the write was aborted");
-  CO_TRY(const metadata::ManifestId stored, co_await store(write, piece, std::move(command)));
-  // Before feature level 2 the metadata cannot exchange the piece.
-  if (stored == known.manifest()) co_return Error(Errc::unavailable, "a piece that this object would share is damaged");
-  co_return stored;
+  co_return co_await store(write, piece, std::move(command));
 }
 
 task<Result<bool>> DeduplicatingWriter::is_reusable(Write& write, metadata::ManifestId id) {

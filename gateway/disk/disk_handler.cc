@@ -13,8 +13,6 @@ namespace {
 constexpr std::string_view kApiRoot = "/_disk/";
 constexpr std::string_view kApiVersion = "/_disk/v1/";
 constexpr s3::ErrorCode kNoSuchRoute{"NoSuchRoute", 404, "The disk API has no such route. See /_disk/v1/openapi.json."};
-constexpr s3::ErrorCode kUpgradeUnfinished{"ServiceUnavailable", 503,
-                                           "Disks are available once the upgrade is finished: gabion admin upgrade finish"};
 
 Outcome<> find_route(Request& request) {
   std::string_view name = request.target.path;
@@ -94,7 +92,6 @@ task<Outcome<>> DiskHandler::identify(Request& request) const {
 task<Outcome<>> DiskHandler::serve(Request& request) const {
   CO_TRY(request.target, s3::RequestTarget::parse(request.head.target));
   CO_CHECK(find_route(request));
-  if (!options_.level_reached()) co_return Failure(kUpgradeUnfinished);
   CO_CHECK(co_await identify(request));
   CO_CHECK(check_parameters(request));
   CO_CHECK(request.refuse_s3_protection_headers());

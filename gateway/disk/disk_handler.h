@@ -20,7 +20,6 @@ class DiskHandler final : public http::Route {
 
     s3::AuthConfig auth;
     std::function<bool(std::string_view host)> names_bucket;  // true if the host is an S3 bucket or website
-    std::function<bool()> level_reached;                      // whether the cluster is at metadata::kLevelDisks
     QuotaOf quota_of;
   };
 

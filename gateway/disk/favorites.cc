@@ -4,18 +4,8 @@
 #include "gateway/disk/marks.h"
 #include "gateway/disk/routes.h"
 #include "gateway/favorites/own_favorites.h"
-#include "gateway/links/links.h"
-#include "gateway/links/service.h"
 
 namespace gabion::gateway::disk {
-namespace {
-
-Outcome<> check_favorites_level(const Service& service) {
-  if (service.links.service().settings.rights_level_reached()) return {};
-  return Failure(links::kUpgradeNeeded, "Favorites need a finished upgrade: run \"gabion admin upgrade finish\".");
-}
-
-}  // namespace
 
 task<Outcome<>> list_favorites(const Service& service, Request& request) {
   const favorites::OwnFavorites own(service.layer, service.favorites, request);
@@ -33,7 +23,6 @@ task<Outcome<>> add_favorite(const Service& service, Request& request) {
   CO_TRY(const objects::Entry entry, co_await service.layer.trees.find(request, ref));
   request.subject = entry.path();
   if (entry.state().node().empty()) co_return invalid("'node' or 'path' must name a file or folder below the root.");
-  CO_CHECK(check_favorites_level(service));
   const favorites::OwnFavorites own(service.layer, service.favorites, request);
   CO_CHECK(co_await own.add(entry.state().node()));
   co_return co_await request.respond(json::object());
@@ -42,7 +31,6 @@ task<Outcome<>> add_favorite(const Service& service, Request& request) {
 task<Outcome<>> delete_favorite(const Service& service, Request& request) {
   CO_TRY(const std::string text, request.required("node"));
   CO_TRY(const std::string node, read_node_id("node", text));
-  CO_CHECK(check_favorites_level(service));
   const favorites::OwnFavorites own(service.layer, service.favorites, request);
   CO_CHECK(co_await own.remove(node));
   co_return co_await request.respond(json::object());

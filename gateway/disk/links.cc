@@ -146,11 +146,6 @@ task<Outcome<>> list_links(const Service& service, Request& request) {
 task<Outcome<>> create_link(const Service& service, Request& request) {
   CO_TRY(const json::object sent, co_await request.read_json());
   CO_TRY(links::NewLink wanted, parse_new_link(sent));
-  if (wanted.asks_name) {
-    const auto reached = co_await service.accounts.accounts.check_web_level(request.context, "Asking for the sender's name");
-    if (!reached && reached.error().code == Errc::conflict) co_return Failure(links::kUpgradeNeeded, reached.error().message);
-    if (!reached) co_return objects::failure(request, reached.error());
-  }
   wanted.origin = http::requested_origin(request.head);
   request.subject = wanted.node.path;
   CO_TRY(const links::CreatedLink created, co_await service.links.create(request, wanted));

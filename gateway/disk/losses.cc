@@ -25,7 +25,7 @@ struct LinkLoss {
 };
 
 task<Outcome<links::LinkSummaries>> links_of_disk(const Service& service, const Request& request, std::uint64_t disk) {
-  auto all = co_await service.links.service().store.summaries(request.context, disk, service.layer.disks.has_marks());
+  auto all = co_await service.links.service().store.summaries(request.context, disk);
   if (!all) co_return objects::failure(request, all.error());
   co_return *std::move(all);
 }

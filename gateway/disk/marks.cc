@@ -60,7 +60,7 @@ task<Outcome<>> Marks::load() {
   load_members(*tenant);
   if (request_.bucket.policy) readers_.emplace(service_.layer, request_);
   const favorites::OwnFavorites own(service_.layer, service_.favorites, request_);
-  if (auto seen = co_await own.read(); seen && service_.layer.disks.has_marks()) seen_ = *std::move(seen);
+  if (auto seen = co_await own.read()) seen_ = *std::move(seen);
   is_incomplete_ = !co_await load_links(*tenant);
   co_return Outcome<>();
 }
@@ -84,7 +84,7 @@ void Marks::load_members(const iam::TenantView& tenant) {
 task<Outcome<>> Marks::load_links(const iam::TenantView& tenant) {
   const links::Service& links = service_.links.service();
   if (!links.settings.enabled) co_return Outcome<>();
-  const auto read = co_await links.store.summaries(request_.context, request_.bucket.record.id(), links.layer.disks.has_marks());
+  const auto read = co_await links.store.summaries(request_.context, request_.bucket.record.id());
   if (!read) co_return objects::failure(request_, read.error());
   links_ = *read;
   const WallMicros now = links.layer.clock().wall();
@@ -188,9 +188,6 @@ void Marks::add_unseen(const objects::Entry& folder, json::object& body) const {
 }
 
 task<Outcome<>> mark_seen(const Service& service, Request& request) {
-  if (!service.layer.disks.has_marks()) {
-    co_return Failure(links::kUpgradeNeeded, "Marks need a finished upgrade: run \"gabion admin upgrade finish\".");
-  }
   CO_TRY(const auto ref, request.node_ref());
   CO_TRY(const objects::Entry folder, co_await service.layer.trees.find(request, ref));
   request.subject = folder.path();

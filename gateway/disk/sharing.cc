@@ -70,15 +70,15 @@ Outcome<std::string> member_id(const MemberRef& member, const iam::TenantView& t
   return std::string(trim(member.id));
 }
 
-// `tenant`: nullptr if the history of roles cannot be stored yet. A new member is made from `planned`.
+// A new member is made from `planned`.
 Outcome<> set_member_role(objects::Members& all, const objects::Member& planned, const std::string& id, objects::Role role,
-                          const iam::Tenant* tenant) {
+                          const iam::Tenant& tenant) {
   auto& members = *all.mutable_members();
   if (std::ranges::count(members, id, &objects::Member::id) == 0) {
     if (role == objects::ROLE_NONE) return Failure(kNoSuchMember);
     (*members.Add() = planned).set_id(id);
   }
-  if (tenant != nullptr) links::record_role_change(all, id, role, *tenant);
+  links::record_role_change(all, id, role, tenant);
   const auto found = std::ranges::find(members, id, &objects::Member::id);
   found->set_role(role);
   if (role == objects::ROLE_NONE) members.erase(found);
@@ -222,7 +222,7 @@ task<Outcome<objects::Members>> Sharing::preview(const objects::Call& call, Memb
   CO_TRY(const iam::TenantPtr tenant, co_await tenant_of(call));
   CO_TRY(const std::string id, member_id(member, *tenant, role));
   if (std::ranges::count(members.members(), id, &objects::Member::id) == 0) co_return members;
-  CO_CHECK(set_member_role(members, objects::Member(), id, role, &tenant->data().tenant));
+  CO_CHECK(set_member_role(members, objects::Member(), id, role, tenant->data().tenant));
   co_return members;
 }
 
@@ -240,9 +240,9 @@ task<Outcome<>> Sharing::leave(const objects::Call& call) const {
   };
   const std::function<Outcome<>(objects::Members&)> edit = [&](objects::Members& all) -> Outcome<> {
     const bool had_manager = !tenant->identity(call.bucket.record.home_of()) && std::ranges::any_of(all.members(), can_manage);
-    const iam::Tenant* const history = links_.settings.rights_level_reached() ? &tenant->data().tenant : nullptr;
-    Outcome<> removed = left.node().empty() ? set_member_role(all, objects::Member(), who->id, objects::ROLE_NONE, history)
-                                            : set_share_role(all, left, who->id, objects::ROLE_NONE);
+    Outcome<> removed = left.node().empty()
+                            ? set_member_role(all, objects::Member(), who->id, objects::ROLE_NONE, tenant->data().tenant)
+                            : set_share_role(all, left, who->id, objects::ROLE_NONE);
     const auto share = std::ranges::find(all.shares(), left.node(), &objects::Share::node);
     const bool remains = left.node().empty()
                              ? std::ranges::any_of(all.members(), includes_caller)
@@ -266,7 +266,7 @@ task<Outcome<boost::json::object>> Sharing::set(const objects::Call& call, Membe
     CO_TRY(share, co_await plan_share(call, *member.of, role));
   }
   objects::Member planned;
-  if (links_.layer.disks.has_marks() && role != objects::ROLE_NONE) {
+  if (role != objects::ROLE_NONE) {
     planned.set_joined(links_.layer.clock().wall());
     (share ? *share->mutable_members(0) : planned).set_added_by(call.identity->id);
   }
@@ -278,9 +278,9 @@ task<Outcome<boost::json::object>> Sharing::set(const objects::Call& call, Membe
     if (!id.empty() && id == call.bucket.record.home_of()) {
       return Failure(s3::kInvalidArgument, "The disk is this user's home, so the user always manages it.");
     }
-    const iam::Tenant* const history = links_.settings.rights_level_reached() ? &tenant->data().tenant : nullptr;
     const bool is_new = name_for_member(call.bucket.record, members, share, id).empty();
-    Outcome<> done = share ? set_share_role(members, *share, id, role) : set_member_role(members, planned, id, role, history);
+    Outcome<> done =
+        share ? set_share_role(members, *share, id, role) : set_member_role(members, planned, id, role, tenant->data().tenant);
     if (!done) return with_other_shares(done.error(), members, id);
     changed = members;
     notice.reader = id;

@@ -20,8 +20,6 @@ class OwnFavorites {
   // Without those that are deleted or hidden from the caller.
   task<objects::Outcome<std::vector<objects::Entry>>> list() const;
 
-  // --- These need feature level 2. ---
-
   task<objects::Outcome<>> update(Store::Edit edit) const;
   // The caller has found the node, which is not the root.
   task<objects::Outcome<>> add(std::string node) const;

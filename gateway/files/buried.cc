@@ -12,7 +12,6 @@ namespace gabion::gateway::files {
 task<Outcome<std::vector<BuriedFile>>> find_buried(const Layer& layer, const Call& call, const std::string& path) {
   constexpr std::size_t kNotBuried = SIZE_MAX;
   std::vector<BuriedFile> files;
-  if (!layer.trees.lists_buried()) co_return files;
   std::map<std::string, std::size_t> indexes;  // by node
   const auto ref = objects::NodeRef::by_path(path);
   objects::PageQuery query;

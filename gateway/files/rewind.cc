@@ -138,7 +138,6 @@ struct NodeRewind {
   // Takes the file out of the trash at another path, with its history. Absent if it is not there, or the caller may only copy it.
   task<Outcome<std::optional<metadata::Version>>> bring_back(const std::string& from, const std::string& path) const {
     std::optional<metadata::Version> back;
-    if (!layer.trees.lists_buried()) co_return back;
     const auto file = co_await find_deleted(from);
     Outcome<metadata::Version> moved = file ? Failure(s3::kNoSuchKey) : file.error();
     if (file) moved = co_await layer.trees.restore_buried(call, *file, path);

@@ -29,7 +29,6 @@ Result<void> check_device_name(std::string_view name) {
 
 task<Result<NewKey>> Accounts::create_device(Context ctx, IdentityPtr user, std::string name, WallMicros password_us) {
   CO_CHECK(check_device_name(name));
-  CO_CHECK(co_await check_level(*options_.metadata, ctx, metadata::kLevelDisks, "a device"));
   const std::string secret = make_secret(*options_.rng);
   AccessKey key = make_key(secret);
   key.set_policy(std::string(kDevicePolicy));

@@ -9,7 +9,6 @@
 #include "common/result.h"
 #include "gateway/iam/accounts.h"
 #include "gateway/iam/names.h"
-#include "metadata/level.h"
 
 namespace gabion::gateway::iam {
 
@@ -63,9 +62,6 @@ inline Result<void> check_boundary(const TenantData& data, std::string_view arn)
 }
 // `length_max` in characters without white space.
 Result<void> check_document(const std::string& document, std::size_t length_max);
-
-// conflict below `level`, where older programs still read the records. `what` is a literal that names the feature.
-task<Result<void>> check_level(metadata::Metadata& metadata, Context ctx, metadata::Level level, std::string_view what);
 
 // `owner` "": root.
 Result<void> add_key(TenantData& data, const std::string& owner, const AccessKey& key);

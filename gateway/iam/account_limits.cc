@@ -7,7 +7,6 @@ namespace {
 
 // Below this a body would take so long that clients give up.
 constexpr std::uint64_t kBandwidthMin = 64 * KiB;
-constexpr std::size_t kBucketNameMax = 63;
 constexpr std::size_t kContainerNameMax = 256;
 
 bool is_of_users(Limited::Kind kind) { return kind == Limited::Kind::user || kind == Limited::Kind::new_users; }
@@ -58,14 +57,12 @@ Result<void> edit_limits(T& of, const Accounts::LimitsEdit& edit, Limited::Kind 
 }
 
 // Any name of a Swift container.
-task<Result<void>> check_bucket_name(metadata::Metadata& metadata, Context ctx, std::string name) {
+Result<void> check_bucket_name(const std::string& name) {
   if (name.empty() || name.size() > kContainerNameMax || name.find_first_of(std::string_view("/\0", 2)) != std::string::npos ||
       !is_valid_utf8(name)) {
-    co_return Error(Errc::invalid, fmt::format("'{}' is not a valid bucket name", name));
+    return Error(Errc::invalid, fmt::format("'{}' is not a valid bucket name", name));
   }
-  if (name.size() <= kBucketNameMax && name == to_lower(name)) co_return Result<void>();
-  co_return co_await check_level(metadata, ctx, metadata::kLevelSwift,
-                                 "a bucket name with upper-case letters or more than 63 bytes");
+  return {};
 }
 
 Result<void> edit_bucket(TenantData& data, const std::string& name, const Accounts::LimitsEdit& edit) {
@@ -82,18 +79,13 @@ Result<void> edit_bucket(TenantData& data, const std::string& name, const Accoun
 }  // namespace
 
 task<Result<void>> Accounts::set_limits(Context ctx, Actor actor, Limited what, LimitsEdit edit) {
-  if (what.kind == Limited::Kind::bucket) CO_CHECK(co_await check_bucket_name(*options_.metadata, ctx, what.name));
-  Limits asked;
-  edit(asked);
-  if (asked.has_compress()) CO_CHECK(co_await check_level(*options_.metadata, ctx, metadata::kLevelCompression, "compression"));
+  if (what.kind == Limited::Kind::bucket) CO_CHECK(check_bucket_name(what.name));
   const bool is_default = what.kind == Limited::Kind::new_users || what.kind == Limited::Kind::new_tenants;
   if (what.kind == Limited::Kind::new_tenants && (!actor.by->operates || actor.tenant != kDefaultTenant)) {
     co_return Error(Errc::invalid, "only an operator sets the limits of new tenants, in the tenant 'default'");
   }
-  const auto hosting = co_await check_level(*options_.metadata, ctx, metadata::kLevelHosting, "a default limit");
-  if (!hosting && (is_default || hosting.error().code != Errc::conflict)) co_return hosting;
   const bool tenant_may_edit = what.kind != Limited::Kind::tenant && what.kind != Limited::Kind::new_tenants;
-  if (hosting && actor.by->operates && tenant_may_edit) edit = with_ceiling(std::move(edit));
+  if (actor.by->operates && tenant_may_edit) edit = with_ceiling(std::move(edit));
   co_return co_await change(ctx, std::move(actor), [is_default, &what, &edit](TenantData& data) {
     if (is_default) return edit_defaults(data.tenant, edit, what.kind);
     if (what.kind == Limited::Kind::tenant) return edit_limits(data.tenant, edit, what.kind);

@@ -105,9 +105,6 @@ task<Result<void>> Accounts::put_policy(Context ctx, Actor actor, NewEntity want
   CO_CHECK(check_entity(wanted, kGroupNameMax));
   CO_TRY(const PolicyPtr parsed, policy::parse_large(document));
   CO_CHECK(parsed->check_condition_keys());
-  if (length_of(document) > policy::kIdentityPolicyBytesMax) {
-    CO_CHECK(co_await check_level(*options_.metadata, ctx, metadata::kLevelMinio, "a policy of more than 10 KiB"));
-  }
   co_return co_await change(ctx, actor, [&](TenantData& data) -> Result<void> {
     const ManagedPolicy* const known = data.policies.find(wanted.name);
     if (known == nullptr) TRY_OK(check_room(data.policies));

@@ -4,7 +4,6 @@
 
 #include "gateway/iam/account_edits.h"
 #include "gateway/iam/tenant_secrets.h"
-#include "metadata/level.h"
 
 namespace gabion::gateway::iam {
 namespace {
@@ -29,31 +28,6 @@ Result<SecretKey> open_document_key(const SecretBox& box, const TenantPtr& view)
 
 }  // namespace
 
-task<Result<void>> check_level(metadata::Metadata& metadata, Context ctx, metadata::Level level, std::string_view what) {
-  const auto current = co_await metadata.cluster_state(ctx);
-  if (!current && current.error().code != Errc::not_found) co_return current.error();
-  if (current && current->state.level() >= level) co_return Result<void>();
-  co_return Error(Errc::conflict, fmt::format("{} needs a finished upgrade: run `gabion admin upgrade finish`", what));
-}
-
-task<Result<void>> Accounts::check_rights_level(Context ctx, std::string what) {
-  co_return co_await check_level(*options_.metadata, ctx, metadata::kLevelRights, what);
-}
-
-task<Result<void>> Accounts::check_web_level(Context ctx, std::string what) {
-  co_return co_await check_level(*options_.metadata, ctx, metadata::kLevelWeb, what);
-}
-
-task<Result<void>> Accounts::check_upgraded(Context ctx, std::string what) {
-  co_return co_await check_level(*options_.metadata, ctx, metadata::kLevelClients, what);
-}
-
-task<Result<bool>> Accounts::has_people_level(Context ctx) {
-  const auto checked = co_await check_level(*options_.metadata, ctx, metadata::kLevelPeople, "");
-  if (!checked && checked.error().code != Errc::conflict) co_return checked.error();
-  co_return checked.has_value();
-}
-
 Result<SwiftAccount> Directory::swift_account(std::string_view tenant_name) const {
   const TenantPtr known = tenant(tenant_name);
   if (!known) return Error(Errc::not_found, fmt::format("there is no tenant '{}'", tenant_name));
@@ -68,7 +42,6 @@ Result<std::string> Directory::open_secret(std::string_view tenant_name, std::st
 }
 
 task<Result<void>> Accounts::change_swift(Context ctx, std::string tenant_name, SwiftEdit edit) {
-  CO_CHECK(co_await check_level(*options_.metadata, ctx, metadata::kLevelSwift, "the Swift API"));
   const Edit reseal = [this, &edit](TenantData& data) -> Result<void> {
     const SecretBox& box = options_.directory->secrets();
     TRY(const std::string old, open_swift_content(box, data.tenant));
@@ -87,7 +60,6 @@ task<Result<std::string>> Accounts::seal_secret(Context ctx, std::string tenant_
   const SecretBox& box = options_.directory->secrets();
   TenantPtr view = options_.directory->tenant(tenant_name);
   if (!view || view->data().tenant.document_key().empty()) {
-    CO_CHECK(co_await check_level(*options_.metadata, ctx, metadata::kLevelSwift, "the Swift API"));
     const Edit make = [this, &box](TenantData& data) {
       if (data.tenant.document_key().empty()) {
         const SecretKey made = SecretKey::random(*options_.rng);

@@ -17,8 +17,6 @@ Result<void> check_operates(const Identity& by) {
   return Error(Errc::denied, "only the root user of the default tenant manages tenants");
 }
 
-Error default_tenant_stays() { return {Errc::invalid, "the default tenant operates the cluster and cannot be deleted"}; }
-
 void write_tenant(metadata::ChangeRecords& change, const Tenant& tenant) {
   metadata::Record& record = *change.add_records();
   record.set_key(tenant_record(tenant.id()));
@@ -152,9 +150,6 @@ task<Result<void>> Accounts::set_tenant_state(Context ctx, IdentityPtr by, std::
   if (name == kDefaultTenant) {
     co_return Error(Errc::invalid, "the default tenant operates the cluster and cannot be suspended or restricted");
   }
-  if (state == TenantState::read_only) {
-    CO_CHECK(co_await check_level(*options_.metadata, ctx, metadata::kLevelHosting, "a read-only tenant"));
-  }
   co_return co_await change(ctx, Actor(by, name), [state](TenantData& data) -> Result<void> {
     if (data.tenant.has_deletion()) return Error(Errc::conflict, "the tenant is being deleted");
     data.tenant.set_suspended(state == TenantState::suspended);
@@ -163,9 +158,9 @@ task<Result<void>> Accounts::set_tenant_state(Context ctx, IdentityPtr by, std::
   });
 }
 
-task<Result<void>> Accounts::check_deletable(Context ctx, std::string name) {
-  if (name == kDefaultTenant) co_return default_tenant_stays();
-  co_return co_await check_level(*options_.metadata, ctx, metadata::kLevelHosting, "the job that deletes a tenant");
+Result<void> Accounts::check_deletable(std::string_view name) {
+  if (name != kDefaultTenant) return {};
+  return Error(Errc::invalid, "the default tenant operates the cluster and cannot be deleted");
 }
 
 task<Result<TenantDeletion>> Accounts::order_deletion(Context ctx, std::string name, TenantDeletion order) {
@@ -219,7 +214,7 @@ task<Result<bool>> Accounts::delete_some(Context ctx, const TenantView& tenant) 
 
 task<Result<void>> Accounts::delete_tenant(Context ctx, IdentityPtr by, std::string name) {
   CO_CHECK(check_operates(*by));
-  if (name == kDefaultTenant) co_return default_tenant_stays();
+  CO_CHECK(check_deletable(name));
   for (int attempt = 0; attempt < kTenantAttempts; ++attempt) {
     CO_TRY(const TenantPtr now, co_await tenant(ctx, name));
     CO_TRY(const bool gone, co_await delete_some(ctx, *now));

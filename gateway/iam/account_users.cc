@@ -38,18 +38,12 @@ Result<void> check_not_mapped(const Tenant& tenant, const Group& group, const Us
                                           "`gabion admin ldap sync`", user.name(), mapping->dn()));
 }
 
-task<Result<std::string>> checked_display_name(metadata::Metadata& metadata, Context ctx, std::string text) {
-  CO_TRY(std::string name, parse_display_name(text));
-  if (!name.empty()) CO_CHECK(co_await check_level(metadata, ctx, metadata::kLevelPeople, "a display name"));
-  co_return name;
-}
-
 }  // namespace
 
 task<Result<User>> Accounts::create_user(Context ctx, Actor actor, NewEntity wanted) {
   CO_CHECK(check_entity(wanted, kUserNameMax));
   User user = make_entity<User>(wanted, "AIDA", options_);
-  CO_TRY(*user.mutable_display_name(), co_await checked_display_name(*options_.metadata, ctx, wanted.display_name));
+  CO_TRY(*user.mutable_display_name(), parse_display_name(wanted.display_name));
   user.set_boundary(wanted.boundary);
   user.mutable_tags()->Assign(wanted.tags.begin(), wanted.tags.end());
   CO_CHECK(co_await change(ctx, actor, [&user](TenantData& data) -> Result<void> {
@@ -80,7 +74,7 @@ task<Result<void>> Accounts::rename_user(Context ctx, Actor actor, std::string n
 }
 
 task<Result<void>> Accounts::set_display_name(Context ctx, Actor actor, Holder holder, std::string text) {
-  CO_TRY(const std::string shown, co_await checked_display_name(*options_.metadata, ctx, std::move(text)));
+  CO_TRY(const std::string shown, parse_display_name(text));
   co_return co_await change(ctx, actor, [&](TenantData& data) -> Result<void> {
     if (holder.kind == Holder::Kind::group) {
       TRY_OK(find(data.groups, "group", holder.name));
@@ -126,7 +120,7 @@ task<Result<void>> Accounts::delete_user(Context ctx, Actor actor, std::string n
 task<Result<Group>> Accounts::create_group(Context ctx, Actor actor, NewEntity wanted) {
   CO_CHECK(check_entity(wanted, kGroupNameMax));
   Group group = make_entity<Group>(wanted, "AGPA", options_);
-  CO_TRY(*group.mutable_display_name(), co_await checked_display_name(*options_.metadata, ctx, wanted.display_name));
+  CO_TRY(*group.mutable_display_name(), parse_display_name(wanted.display_name));
   CO_CHECK(co_await change(ctx, actor, [&group](TenantData& data) -> Result<void> {
     if (data.groups.find(group.name()) != nullptr) return exists_already("group", group.name());
     TRY_OK(check_room(data.groups));

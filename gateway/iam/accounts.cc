@@ -12,7 +12,6 @@
 #include "gateway/iam/names.h"
 #include "gateway/iam/notices.h"
 #include "gateway/iam/record_names.h"
-#include "metadata/level.h"
 
 namespace gabion::gateway::iam {
 namespace {
@@ -111,19 +110,8 @@ task<Result<void>> Accounts::change(Context ctx, Actor actor, Edit edit) {
     CO_CHECK(edit(data));
     CO_CHECK(check_authority(*actor.by, now->data(), data));
     give_default_limits(*now, data);
-    if (std::ranges::any_of(data.groups.all(), [](const auto& group) { return group.second->disabled(); })) {
-      CO_CHECK(co_await check_level(*options_.metadata, ctx, metadata::kLevelMinio, "a disabled group"));
-    }
-    if (TenantData recorded = data; record_group_changes(now->data(), recorded)) {
-      const auto cluster = co_await options_.metadata->cluster_state(ctx);
-      if (!cluster && cluster.error().code != Errc::not_found) co_return cluster.error();
-      if (cluster && cluster->state.level() >= metadata::kLevelRights) data = std::move(recorded);
-    }
-    if (TenantData recorded = data; record_principal_changes(*now, recorded)) {
-      const auto reached = co_await check_level(*options_.metadata, ctx, metadata::kLevelPeople, "the history of users");
-      if (!reached && reached.error().code != Errc::conflict) co_return reached.error();
-      if (reached) data = std::move(recorded);
-    }
+    record_group_changes(now->data(), data);
+    record_principal_changes(*now, data);
     auto change = difference(now->data(), data);
     if (change.records_size() == 0) co_return Result<void>();
     CO_TRY(const bool won, co_await commit(ctx, std::move(change)));

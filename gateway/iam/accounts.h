@@ -129,14 +129,6 @@ class Accounts {
   // Seals anew, by the master key of now, the secrets of all tenants that another one has sealed.
   task<Result<void>> seal_anew(Context ctx);
 
-  // conflict, naming `what` and `upgrade finish`, while nodes of release 0.1.0 may be in the cluster.
-  task<Result<void>> check_upgraded(Context ctx, std::string what);
-  // The same for nodes of release 0.2.0.
-  task<Result<void>> check_rights_level(Context ctx, std::string what);
-  task<Result<void>> check_web_level(Context ctx, std::string what);
-
-  task<Result<bool>> has_people_level(Context ctx);
-
   // --- Tenants: for those who operate the cluster ---
   // With a key of its root.
   task<Result<NewKey>> create_tenant(Context ctx, IdentityPtr by, std::string name, NewTenant more = NewTenant());
@@ -144,8 +136,8 @@ class Accounts {
   task<Result<void>> change_tenant(Context ctx, IdentityPtr by, std::string name, TenantChange change);
   // conflict while the tenant is being deleted.
   task<Result<void>> set_tenant_state(Context ctx, IdentityPtr by, std::string name, TenantState state);
-  // Before order_deletion(). conflict below metadata::kLevelHosting.
-  task<Result<void>> check_deletable(Context ctx, std::string name);
+  // Before order_deletion().
+  static Result<void> check_deletable(std::string_view name);
   // Returns the order that counts, which is an earlier one if there is one.
   task<Result<TenantDeletion>> order_deletion(Context ctx, std::string name, TenantDeletion order);
   // The tenant has its former state again.
@@ -154,11 +146,11 @@ class Accounts {
   task<Result<void>> delete_tenant(Context ctx, IdentityPtr by, std::string name);
 
   // --- Admin keys. The caller has authorized the request ---
-  // Draws `wanted.key`. conflict below metadata::kLevelHosting.
+  // Draws `wanted.key`.
   task<Result<NewKey>> create_admin_key(Context ctx, AdminKey wanted);
   task<Result<void>> revoke_admin_key(Context ctx, std::string name);  // or its access key
 
-  // --- Swift. The caller has authorized the request. conflict, naming `upgrade finish`, below metadata::kLevelSwift ---
+  // --- Swift. The caller has authorized the request ---
   // Compare-and-swap of SwiftAccount::content: `edit` changes the newest content in place, and is called again if another change
   // came first. Its error is returned. too_large above 64 KiB. CredentialSource::swift_account() has it here on return.
   using SwiftEdit = std::function<Result<void>(std::string& content)>;
@@ -176,7 +168,7 @@ class Accounts {
   task<Result<User>> create_user(Context ctx, Actor actor, NewEntity user);
   // Empty: stays.
   task<Result<void>> rename_user(Context ctx, Actor actor, std::string name, std::string new_name, std::string new_path);
-  // Of a user or group; an empty text removes it. conflict below metadata::kLevelPeople.
+  // Of a user or group; an empty text removes it.
   task<Result<void>> set_display_name(Context ctx, Actor actor, Holder holder, std::string text);
   task<Result<void>> enable_user(Context ctx, Actor actor, std::string name, bool enabled);
   // `refuse`: conflict while he has keys, policies or groups, as in AWS.
@@ -195,7 +187,6 @@ class Accounts {
 
   // --- Devices: named keys of a user that may do on disks what an editor does, and nothing else ---
   // For a user whose password was just checked; `password_us` is its Password.changed_us. denied: it has changed since.
-  // conflict, naming `upgrade finish`, below metadata::kLevelDisks.
   task<Result<NewKey>> create_device(Context ctx, IdentityPtr user, std::string name, WallMicros password_us);
   // not_found also for a key that is no device, or that belongs to another user than `user_id`.
   task<Result<void>> delete_device(Context ctx, Actor actor, std::string id, std::optional<std::string> user_id);

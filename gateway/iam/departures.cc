@@ -129,8 +129,7 @@ User with_history(const TenantView& before, const User* old, User user) {
   return user;
 }
 
-bool record_role_changes(const TenantData& before, TenantData& after) {
-  bool has_recorded = false;
+void record_role_changes(const TenantData& before, TenantData& after) {
   for (const auto& change : changed_entities(before.roles, after.roles)) {
     const Role* const earlier = before.former_roles.find(change.name);
     if (change.after == nullptr) {
@@ -138,16 +137,13 @@ bool record_role_changes(const TenantData& before, TenantData& after) {
       former.set_name(change.before->name());
       former.set_namesakes(change.before->namesakes());
       after.former_roles.put(std::move(former));
-      has_recorded = true;
     } else if (change.before == nullptr && earlier != nullptr) {
       after.roles.edit(change.name)->set_namesakes(earlier->namesakes() + 1);
-      has_recorded = true;
     }
   }
-  return has_recorded;
 }
 
-bool record_user_changes(const TenantView& before, TenantData& after) {
+void record_user_changes(const TenantView& before, TenantData& after) {
   const auto changes = changed_entities(before.data().users, after.users);
   std::map<std::string, const User*> deleted;
   for (const auto& change : changes) {
@@ -165,14 +161,13 @@ bool record_user_changes(const TenantView& before, TenantData& after) {
   if (!deleted.empty() || std::ranges::any_of(amended, is_leaving)) after.tenant.set_departures(departure);
   for (User& user : amended) after.users.put(std::move(user));
   for (const auto& [id, user] : deleted) after.former.put(to_lower(id), std::make_shared<const User>(former_user(before, *user)));
-  return !amended.empty() || !deleted.empty();
 }
 
 }  // namespace
 
-bool record_principal_changes(const TenantView& before, TenantData& after) {
-  const bool has_roles = record_role_changes(before.data(), after);
-  return record_user_changes(before, after) || has_roles;
+void record_principal_changes(const TenantView& before, TenantData& after) {
+  record_role_changes(before.data(), after);
+  record_user_changes(before, after);
 }
 
 PolicyDrift policy_drift(const TenantView& tenant, const User& leaver) {

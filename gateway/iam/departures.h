@@ -9,8 +9,7 @@
 
 namespace gabion::gateway::iam {
 
-// False if `after` needed nothing.
-bool record_principal_changes(const TenantView& before, TenantData& after);
+void record_principal_changes(const TenantView& before, TenantData& after);
 
 // The tenant as if a disabled or deleted user were still there, with the groups and policies that it had then and that still
 // exist. It must not be stored. The user is found only by id, and always has `at_departure`.

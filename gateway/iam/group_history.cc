@@ -65,7 +65,7 @@ const User* renamed_user(const TenantData& data, const std::string& id) {
 
 }  // namespace
 
-bool record_group_changes(const TenantData& before, TenantData& after) {
+void record_group_changes(const TenantData& before, TenantData& after) {
   const std::uint64_t change = before.tenant.group_changes() + 1;
   std::vector<User> changed;
   for (const auto& [name, namesake, user] : changed_entities(before.users, after.users)) {
@@ -87,10 +87,9 @@ bool record_group_changes(const TenantData& before, TenantData& after) {
       if (!had.contains(group)) begin_stay(edited, group, change, by_directory(group));
     }
   }
-  if (changed.empty()) return false;
+  if (changed.empty()) return;
   for (User& user : changed) after.users.put(std::move(user));
   after.tenant.set_group_changes(change);
-  return true;
 }
 
 }  // namespace gabion::gateway::iam

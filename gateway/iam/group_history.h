@@ -10,7 +10,7 @@ namespace gabion::gateway::iam {
 inline constexpr int kPastStaysMax = 50;        // of one user; older ones are forgotten
 inline constexpr int kResumableStaysMax = 200;  // besides those
 
-// Updates User.stays and Tenant.group_changes in `after`. False, with nothing changed, if no user's groups differ.
-bool record_group_changes(const TenantData& before, TenantData& after);
+// Updates User.stays and Tenant.group_changes in `after`. Changes nothing if no user's groups differ.
+void record_group_changes(const TenantData& before, TenantData& after);
 
 }  // namespace gabion::gateway::iam

@@ -1,7 +1,7 @@
 // A grant to a user belongs to the person, not to the name. The users who hold a name one after another are numbered, and a
 // stored bucket or trust policy has the number of each but the first: "arn:aws:iam::acme:user/gus#2". A user answers to every
-// numbered ARN that it has had. So no policy is rewritten when a user is renamed or deleted, and those of earlier releases need
-// no conversion. Roles are numbered in the same way. Thread-safe.
+// numbered ARN that it has had. So no policy is rewritten when a user is renamed or deleted.
+// Roles are numbered in the same way. Thread-safe.
 #pragma once
 
 #include <cstdint>

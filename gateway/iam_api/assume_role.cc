@@ -62,9 +62,6 @@ task<ApiResult<>> assume_role(const Backend& backend, Call& call) {
     if (!find_trusting_role(backend, name, tagging, call.caller.get())) {
       co_return not_authorized(*call.caller, kTagSessionAction, name.arn);
     }
-    const auto upgraded = co_await backend.accounts.check_upgraded(call.context, "A session tag");
-    if (!upgraded && upgraded.error().code == Errc::conflict) co_return ApiError(kNotImplemented, upgraded.error().message);
-    CO_CHECK(for_api(upgraded));
   }
   CO_CHECK(check_seconds(call, trusted->role, seconds));
 

@@ -94,7 +94,7 @@ Result<std::string> apply_binding(TenantData& data, const std::string& name, con
       namesake != nullptr && !is_directory_user(data.tenant, *namesake)) {
     return Error(Errc::conflict, fmt::format("the local user {} hides that entry; rename or delete it first", namesake->name()));
   }
-  ldap::Mirror(data, true).update(*user, entry);
+  ldap::Mirror(data).update(*user, entry);
   return replaced;
 }
 
@@ -137,8 +137,6 @@ task<Result<void>> check_not_bound_to_other(const Backend& backend, TenantPtr te
 }  // namespace
 
 task<Result<std::string>> bind_user(const Backend& backend, Context ctx, Actor actor, std::string user, Binding binding) {
-  CO_TRY(const bool has_level, co_await backend.accounts.has_people_level(ctx));
-  if (!has_level) co_return Error(Errc::conflict, "binding a user needs a finished upgrade: run `gabion admin upgrade finish`");
   ldap::Person entry;
   if (binding.source == Binding::Source::ldap) {
     CO_TRY(const TenantPtr tenant, co_await backend.accounts.tenant(ctx, actor.tenant));

@@ -47,7 +47,6 @@ task<Result<void>> approve_device(const Backend& backend, Context ctx, DeviceGra
   if (digest.size() != kDigestBytes) co_return Error(Errc::invalid, "The address of this page is incomplete. Copy all of it.");
   if (format_code(bytes_of_code(code)) != approval_code(digest))
     co_return Error(Errc::invalid, "That is not the code that the device shows.");
-  CO_CHECK(co_await backend.accounts.check_rights_level(ctx, "a sign-in through the browser"));
   DeviceApproval approval;
   *approval.mutable_secret() = make_one_time(std::move(digest), grant.user->id, kApprovalLifetime, backend.clock);
   approval.set_name(grant.name);

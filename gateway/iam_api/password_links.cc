@@ -67,10 +67,7 @@ std::string digest_of_grounds(const TenantData& data, const std::string& creator
 
 task<Result<PasswordLink>> create_password_link(const Backend& backend, Context ctx, Actor actor, std::string user,
                                                 LinkPurpose purpose, LinkRecipient recipient) {
-  CO_CHECK(co_await backend.accounts.check_rights_level(ctx, "a one-time link"));
   if (is_reset(purpose)) recipient = {};
-  if (!recipient.address.empty() || !recipient.language.empty())
-    CO_CHECK(co_await backend.accounts.check_web_level(ctx, "an email address or language"));
   if (purpose == LinkPurpose::invite) CO_CHECK(co_await check_invitable(backend, ctx, actor.tenant, user));
   PasswordLink link{actor.tenant + "." + make_secret(backend.rng)};
   std::string id;

@@ -51,7 +51,6 @@ task<ApiResult<>> update_mail_address(const Backend& backend, Call& call, std::s
   if (call.parameters.find("Password") != nullptr || call.parameters.find("PasswordResetRequired") != nullptr) {
     co_return ApiError(kValidationError, "Email cannot be combined with a change of the password.");
   }
-  CO_CHECK(for_api(co_await backend.accounts.check_web_level(call.context, "an email address")));
   const std::string tenant = call.tenant->name();
   std::string asked;  // the id of the user, if a confirmation is to be mailed
   const Accounts::Edit edit = [&](TenantData& data) -> Result<void> {

@@ -1,6 +1,6 @@
 // How often a user or a tenant's root has signed out of the console. A session holds the count that it began with, and ends when
-// that changes. Sessions that began with a password use Password.sign_outs instead. From feature level 2, sessions are listed as
-// ended one by one, and the count rises only when that list is full. Pure.
+// that changes. Sessions that began with a password use Password.sign_outs instead. Sessions are listed as ended
+// one by one, and the count rises only when that list is full. Pure.
 #pragma once
 
 #include <cstdint>

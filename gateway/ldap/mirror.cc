@@ -38,7 +38,7 @@ void Mirror::update_groups(iam::User& user, const std::set<std::string>& wanted)
   auto& records = *user.mutable_mapped_groups();
   for (const auto& [id, name] : groups_) {
     const bool is_member = wanted.contains(id), was_member = set_membership(user, name, is_member);
-    if (!has_people_level_ || (!is_member && !was_member)) continue;
+    if (!is_member && !was_member) continue;
     const auto record = std::ranges::find(records, id, &iam::MappedGroup::group);
     if (record == records.end()) {
       iam::MappedGroup& added = *records.Add();
@@ -65,13 +65,12 @@ void Mirror::restore_unmapped_groups(iam::User& user) {
 void Mirror::update_display_name(iam::User& user, const Person& person) {
   std::string name = person.display_name;
   if (name.empty() && user.display_name().empty()) name = iam::clean_display_name(person.name);
-  if (!has_people_level_ || name.empty() || name == user.name() || name == user.display_name()) return;
+  if (name.empty() || name == user.name() || name == user.display_name()) return;
   user.set_display_name(name);
   changes_.push_back({user.name(), Change::Kind::name, name});
 }
 
 void Mirror::name_groups(const Reader::GroupNames& names) {
-  if (!has_people_level_) return;
   const auto& mappings = data_.tenant.ldap().groups();
   const auto groups = data_.groups.all();
   for (const auto& [key, group] : groups) {
@@ -97,7 +96,7 @@ bool Mirror::update(iam::User user, const Person& person) {
     user.set_disabled_by_directory(person.disabled);
     changes_.push_back({name, person.disabled ? Change::Kind::disable : Change::Kind::enable, ""});
   }
-  if (has_people_level_ && !person.name.empty()) user.set_directory_name(iam::clean_display_name(person.name));
+  if (!person.name.empty()) user.set_directory_name(iam::clean_display_name(person.name));
   if (person.groups) {
     restore_unmapped_groups(user);
     update_groups(user, *person.groups);

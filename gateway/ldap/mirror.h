@@ -32,8 +32,7 @@ inline bool changes_access(const iam::User& user, const Person& person) {
 
 class Mirror {
  public:
-  Mirror(iam::TenantData& data, bool has_people_level)
-      : data_(data), has_people_level_(has_people_level), groups_(mapped_groups(data, data.tenant.ldap())) {}
+  explicit Mirror(iam::TenantData& data) : data_(data), groups_(mapped_groups(data, data.tenant.ldap())) {}
 
   // Creates or updates the user of a person, and returns its id. denied: a local user has the name.
   Result<std::string> admit(const Person& person, WallMicros now, Rng& rng);
@@ -53,7 +52,6 @@ class Mirror {
   Result<std::string> free_name(const std::string& name) const;
 
   iam::TenantData& data_;
-  const bool has_people_level_;
   const std::map<std::string, std::string> groups_;
   std::vector<Change> changes_;
 };

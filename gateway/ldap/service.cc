@@ -109,10 +109,9 @@ task<Result<std::optional<Person>>> Service::find(iam::TenantPtr tenant, std::st
 }
 
 task<Result<std::string>> Service::admit(Context ctx, iam::TenantPtr tenant, Person person) {
-  CO_TRY(const bool has_level, co_await accounts_.has_people_level(ctx));
   std::string id;
   const iam::Accounts::Edit edit = [&](iam::TenantData& data) -> Result<void> {
-    TRY(id, Mirror(data, has_level).admit(person, clock_.wall(), rng_));
+    TRY(id, Mirror(data).admit(person, clock_.wall(), rng_));
     return {};
   };
   CO_CHECK(co_await change(ctx, tenant, edit));

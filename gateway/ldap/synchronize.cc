@@ -118,11 +118,10 @@ Context Service::soon() const {
 }
 
 task<Result<std::vector<Change>>> Service::apply(iam::TenantPtr tenant, People people, bool dry_run) {
-  CO_TRY(const bool has_level, co_await accounts_.has_people_level(soon()));
   std::vector<Change> all, batch;
   bool has_more = true;
   const iam::Accounts::Edit edit = [&](iam::TenantData& data) -> Result<void> {
-    Mirror mirror(data, has_level);
+    Mirror mirror(data);
     has_more = mirror_batch(mirror, data, people);
     batch = mirror.changes();
     return {};
@@ -199,9 +198,8 @@ task<Result<SyncReport>> Service::run_pass(iam::TenantPtr tenant, SyncOptions op
   CO_CHECK(co_await read(data, kSyncTime, read_groups));
   CO_TRY(const auto updates, co_await apply(tenant, std::move(people), options.dry_run));
   report.changes.insert(report.changes.end(), updates.begin(), updates.end());
-  CO_TRY(const bool has_level, co_await accounts_.has_people_level(soon()));
   const iam::Accounts::Edit name_groups = [&](iam::TenantData& edited) -> Result<void> {
-    Mirror(edited, has_level).name_groups(groups);
+    Mirror(edited).name_groups(groups);
     return {};
   };
   if (!options.dry_run) CO_CHECK(co_await change(soon(), tenant, name_groups));

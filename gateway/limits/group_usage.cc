@@ -26,7 +26,7 @@ metadata::Metadata::UsagePosition just_before(metadata::BucketId bucket) { retur
 }  // namespace
 
 task<Result<bool>> GroupUsage::refresh(Context ctx, metadata::Metadata& metadata) {
-  // A leader of release 0.1.0 cannot answer this, and then everything is read.
+  // If this call fails, everything is read.
   const auto changed = co_await metadata.changed_buckets(ctx, group_, position_);
   const bool known = changed && changed->known;
   Buckets fresh;

@@ -159,7 +159,7 @@ task<Result<void>> Readings::refresh_for(Context ctx, std::set<SubjectPtr> subje
 }
 
 task<Result<void>> Readings::refresh_directory(Context ctx) {
-  // A leader of release 0.1.0 cannot answer this, and then everything is read.
+  // If this call fails, everything is read.
   auto asked = co_await options_.metadata->directory_changes(ctx, directory_);
   metadata::DirectoryChanges changes = asked ? *std::move(asked) : metadata::DirectoryChanges();
   if (!changes.known) {

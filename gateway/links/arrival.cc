@@ -116,7 +116,7 @@ task<Outcome<>> finish_arrival(Visit& visit, const Arrival& arrival, const metad
     return Outcome<>();
   };
   // After a failure only the file is marked as new, and not its folder.
-  if (visit.service.layer.disks.has_marks()) (void)co_await visit.change_link(note_arrival);
+  (void)co_await visit.change_link(note_arrival);
   if (!co_await move_to_place(visit, arrival, stored)) {
     co_return Failure(kNotPermitted, "The file has arrived, but could not be put into its folder.");
   }

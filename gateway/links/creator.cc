@@ -38,18 +38,6 @@ Outcome<> check_role(const objects::Layer& layer, const objects::Call& call, obj
   return check_creator_role(rules, as_member) ? Outcome<>() : check_creator_role(rules, layer.disks.role(call));
 }
 
-// Whether a policy of the caller or of the disk can tell a session from a long-term key.
-bool has_session_conditions(const objects::Call& call) {
-  const auto asks = [](const policy::Policy* policy) {
-    if (policy == nullptr) return false;
-    const std::vector<std::string> keys = policy->condition_keys();
-    return std::ranges::count(keys, "aws:multifactorauthpresent") + std::ranges::count(keys, "aws:tokenissuetime") != 0;
-  };
-  const iam::Identity& who = *call.identity;
-  return asks(call.bucket.policy.get()) || asks(who.boundary.get()) ||
-         std::ranges::any_of(who.policies, [&asks](const iam::PolicyPtr& policy) { return asks(policy.get()); });
-}
-
 // Sets the identity and the access key of `call`, or says why the creator has none.
 std::optional<Cause> take_identity(const iam::Directory& directory, const iam::TenantView* tenant, const Creator& creator,
                                    objects::Call& call) {
@@ -106,7 +94,7 @@ task<Outcome<Verdict>> judge_in_disk(const objects::Layer& layer, objects::Call&
   Outcome<> allowed = check_role(layer, call, role);
   if (allowed) allowed = check_link_limits(rules_of(call.bucket.members.get()), link);
   if (!allowed) co_return dead_link(Cause::disk_rules, allowed.error().message);
-  // For a link from before level 3. After a failure, the next visit tries again.
+  // A stored link's folder may not be kept yet. After a failure, the next visit tries again.
   if (!link.id().empty()) std::ignore = co_await layer.trees.keep_folder(call, *top);
   Verdict out;
   out.top = *std::move(top);
@@ -140,12 +128,6 @@ task<Outcome<>> set_creator(const Service& service, const objects::Call& call, R
   creator.set_id(is_root ? tenant->data().tenant.id() : who.id);
   creator.set_name(is_root ? "root" : who.arn.substr(who.arn.rfind('/') + 1));
   if (!who.session.empty()) creator.set_access_key(call.access_key);
-  if (!service.settings.rights_level_reached()) {
-    if (!who.issued_us || !has_session_conditions(call)) co_return Outcome<>();
-    co_return Failure(kUpgradeNeeded,
-                      "Under a policy about two-factor codes or sessions, a link from a session needs a finished "
-                      "upgrade: run \"gabion admin upgrade finish\".");
-  }
   if (who.issued_us) {
     creator.set_session_access_key(call.access_key);
     creator.set_session_issued_us(*who.issued_us);

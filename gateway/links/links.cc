@@ -77,9 +77,6 @@ Outcome<> check_options(const NewLink& wanted, WallMicros now) {
 
 Outcome<> check_sharing(const Service& service, const objects::Call& call) {
   if (!service.settings.enabled) return Failure(kLinksDisabled);
-  if (!service.settings.level_reached()) {
-    return Failure(s3::kServiceUnavailable, "Share links need a finished upgrade: run \"gabion admin upgrade finish\".");
-  }
   const objects::PublicAccessBlock& block = call.bucket.block;
   if (block.block_public_acls || block.block_public_policy || block.ignore_public_acls || block.restrict_public_buckets) {
     return Failure(s3::kAccessDenied, "The public access block of the disk or its tenant forbids share links.");
@@ -211,7 +208,7 @@ task<Outcome<Link>> describe_with_state(const Service& service, const objects::C
   co_return link;
 }
 
-// The trash has a later name than a link's record, and also that of a link from before level 3.
+// The trash has a later name than a link's record, and also that of a link whose record has no path.
 task<void> name_from_trash(const objects::Layer& layer, const objects::Call& call, std::vector<Link>& links) {
   std::multimap<std::string, Link*> unnamed;
   for (Link& link : links) {
@@ -365,8 +362,8 @@ task<Outcome<CreatedLink>> Links::create(const objects::Call& call, const NewLin
 
   const std::string token = new_token(layer.rng());
   record.set_id(id_of_token(token).value_or(""));
-  if (service_.settings.rights_level_reached()) record.set_token(token);
-  if (layer.disks.has_marks()) record.set_path(node.path());
+  record.set_token(token);
+  record.set_path(node.path());
   record.set_session_key(random_bytes(layer.rng(), kSessionKeyBytes));
   const auto stored = co_await service_.store.insert(call.context, record);
   if (!stored) co_return objects::failure(call, stored.error());
@@ -408,7 +405,7 @@ task<Outcome<LinkPage>> Links::list(const objects::Call& call, const objects::Pa
 }
 
 task<Outcome<ReachingLinks>> Links::reaching(const objects::Call& call, std::vector<std::string> nodes) const {
-  const auto all = co_await service_.store.summaries(call.context, call.bucket.record.id(), service_.layer.disks.has_marks());
+  const auto all = co_await service_.store.summaries(call.context, call.bucket.record.id());
   if (!all) co_return objects::failure(call, all.error());
   const objects::Role role = service_.layer.disks.role(call);
   ReachingLinks out;
@@ -439,9 +436,6 @@ task<Outcome<CreatedLink>> Links::show(const objects::Call& call, const std::str
 task<Outcome<Link>> Links::change(const objects::Call& call, const std::string& id, const LinkChange& wanted) const {
   CO_TRY(Record record, co_await read_own_link(service_, call, id));
   CO_CHECK(check_sharing(service_, call));
-  if (!service_.settings.rights_level_reached()) {
-    co_return Failure(kUpgradeNeeded, "Editing a link needs a finished upgrade: run \"gabion admin upgrade finish\".");
-  }
   const WallMicros now = service_.layer.clock().wall();
   Record secrets;
   secrets.set_session_key(random_bytes(service_.layer.rng(), kSessionKeyBytes));
@@ -487,7 +481,6 @@ task<Outcome<DiskRules>> Links::change_rules(objects::Call& call, const RuleChan
   const auto changed = std::make_shared<objects::Members>();
   const std::function<Outcome<>(objects::Members&)> edit = [&](objects::Members& members) -> Outcome<> {
     if (!objects::is_own(call, call.bucket.record)) return Failure(s3::kAccessDenied);
-    if (!service_.settings.rights_level_reached()) return Failure(kUpgradeNeeded);
     apply_change(change, members);
     *changed = members;
     return {};

@@ -34,8 +34,6 @@ inline constexpr s3::ErrorCode kLinkWouldNotWork{
     "LinkWouldNotWork", 403,
     "A policy allows this to the caller, but not to the visitors of a link. They give no two-factor code and no signature "
     "(aws:MultiFactorAuthPresent, s3:authType, s3:signatureversion), and come by the link's URL (aws:SecureTransport)."};
-inline constexpr s3::ErrorCode kUpgradeNeeded{"UpgradeNeeded", 409,
-                                              "Link rules need a finished upgrade: run \"gabion admin upgrade finish\"."};
 
 enum class Access : std::uint8_t { view, download, upload };
 std::string_view name_of(Access access);
@@ -52,7 +50,7 @@ struct NewLink {
   bool never_expires = false;
   std::optional<std::uint64_t> max_downloads;         // only with Access::download
   std::optional<std::uint64_t> max_files, max_bytes;  // only with Access::upload
-  bool asks_name = false;                             // likewise; the caller has checked the feature level
+  bool asks_name = false;                             // likewise
   std::string origin;                                 // "https://host:port" of the S3 port; used if disk.url is not set
 };
 
@@ -160,7 +158,7 @@ class Links {
   // found the node, and belongs to the disk's tenant.
   task<Outcome<ReachingLinks>> reaching(const objects::Call& call, std::vector<std::string> nodes) const;
   // These two are for the creator alone, while it may do what the link allows. `origin` is as in NewLink. The URL is empty for a
-  // link that was made below feature level 2.
+  // link whose record has no token.
   task<Outcome<CreatedLink>> show(const objects::Call& call, const std::string& id, const std::string& origin) const;
   // The changed link must pass the checks of a new one. It keeps its URL and its counts.
   task<Outcome<Link>> change(const objects::Call& call, const std::string& id, const LinkChange& wanted) const;
@@ -169,7 +167,7 @@ class Links {
 
   // For callers with a role on the disk.
   Outcome<DiskRules> rules(const objects::Call& call) const;
-  // For managers. Returns the new rules. kUpgradeNeeded.
+  // For managers. Returns the new rules.
   task<Outcome<DiskRules>> change_rules(objects::Call& call, const RuleChange& change) const;
 
   const Service& service() const { return service_; }

@@ -23,12 +23,10 @@ class ZipBudget;
 struct Settings {
   Settings() = default;
 
-  bool enabled = true;                         // disk.links
-  std::string url;                             // disk.url without a final slash; empty: that of the request
-  std::string page, page_policy;               // the HTML of a link's page, and its Content-Security-Policy
-  std::function<bool()> level_reached;         // whether the cluster may store links
-  std::function<bool()> rights_level_reached;  // and also link rules and the history of memberships
-  iam::Notices* notices = nullptr;             // of shares and uploads; nullptr: none are sent
+  bool enabled = true;              // disk.links
+  std::string url;                  // disk.url without a final slash; empty: that of the request
+  std::string page, page_policy;    // the HTML of a link's page, and its Content-Security-Policy
+  iam::Notices* notices = nullptr;  // of shares and uploads; nullptr: none are sent
 };
 
 struct Service {

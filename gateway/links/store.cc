@@ -171,7 +171,7 @@ task<Result<LinkSummaries>> Store::read_summaries(Context ctx, std::uint64_t buc
 }
 
 // A reader writes the page before it reads the links, and a writer erases it after changing one. So no change is missed.
-task<Result<LinkSummaries>> Store::summaries(Context ctx, std::uint64_t bucket, bool may_cache) {
+task<Result<LinkSummaries>> Store::summaries(Context ctx, std::uint64_t bucket) {
   CO_TRY(std::uint64_t sequence, co_await books_.sequence_of(ctx, cache_page(bucket)));
   if (sequence != 0) {
     const std::lock_guard lock(mutex_);
@@ -179,7 +179,7 @@ task<Result<LinkSummaries>> Store::summaries(Context ctx, std::uint64_t bucket, 
     if (found != cached_.end() && found->second.sequence == sequence && clock_.now() < found->second.until) {
       co_return found->second.links;
     }
-  } else if (may_cache) {
+  } else {
     CO_TRY(const auto first, co_await list(ctx, index_prefix(bucket), std::string(), 1));
     if (first.empty()) co_return std::make_shared<const std::vector<LinkSummary>>();
     if (const auto written = co_await books_.write(ctx, cache_page(bucket), std::string(), 0)) sequence = *written;

@@ -2,7 +2,7 @@
 //
 //   link/ID                            the Record
 //   disk/BUCKET/CREATOR/CREATED/ID     empty; the index for listing. Each of the three fields is 16 hexadecimal digits
-//   cached/BUCKET                      empty; level 3. Gateways may cache the disk's links while it keeps its sequence
+//   cached/BUCKET                      empty. Gateways may cache the disk's links while it keeps its sequence
 //
 // The index page is written first and erased last, so every link has one. Thread-safe. All that it is given must outlive it.
 #pragma once
@@ -79,8 +79,8 @@ class Store {
   task<Result<void>> reassign(Context ctx, IndexEntry from, Record passed);
   // The entries whose names begin with `prefix` and are greater than `after`, in order.
   task<Result<std::vector<IndexEntry>>> list(Context ctx, std::string prefix, std::string after, std::size_t limit);
-  // Of all links of a disk. With `may_cache`, it costs one read while none of them changes.
-  task<Result<LinkSummaries>> summaries(Context ctx, std::uint64_t bucket, bool may_cache);
+  // Of all links of a disk. It costs one read while none of them changes.
+  task<Result<LinkSummaries>> summaries(Context ctx, std::uint64_t bucket);
 
  private:
   struct Cached {

@@ -81,7 +81,7 @@ task<Outcome<>> Visit::authorize(objects::Call& call) {
 }
 
 task<Outcome<>> Visit::read_link() {
-  if (id.empty() || !service.settings.level_reached()) co_return Failure(kNoSuchLink);
+  if (id.empty()) co_return Failure(kNoSuchLink);
   auto stored = co_await service.store.read(context, id);
   if (!stored) co_return stored.error().code == Errc::not_found ? Failure(kNoSuchLink) : objects::failure(*this, stored.error());
   // The creator has changed the code or withdrawn downloads since this visit began.

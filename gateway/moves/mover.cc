@@ -145,8 +145,6 @@ task<Outcome<Leftovers>> Mover::move(const objects::Call& call, const Order& ord
   CO_CHECK(co_await job.open());
   CO_TRY(const Plan plan, co_await make_plan(job, nullptr));
   CO_CHECK(co_await check_room(job, plan));
-  // Before the upgrade is finished there is no record, so the user repeats a move that was interrupted.
-  if (!layer_.has_disk_moves()) co_return co_await run(job, lease);
   const auto taken = co_await lease.take(0);
   if (!taken) co_return taken.error().code == Errc::conflict ? Failure(kMoveRunning) : objects::failure(call, taken.error());
   const auto leftovers = co_await run(job, lease);
@@ -248,7 +246,6 @@ task<Result<void>> Mover::erase_old_reports() {
 
 // If the metadata is unavailable, a later cycle does the work.
 task<Result<void>> Mover::step(Context) {
-  if (!layer_.has_disk_moves()) co_return skipped();
   CO_CHECK(co_await resume_abandoned());
   if (cycles_++ % kCyclesPerDay == 0) co_await erase_old_reports();
   co_return Result<void>();

@@ -30,7 +30,7 @@ task<Outcome<>> Details::load(const objects::Call& call) {
   }
   if (!is_named("share-types")) co_return Outcome<>();
   // A sync must not fail for the sake of a badge.
-  const auto all = co_await sharing.store.summaries(call.context, call.bucket.record.id(), true);
+  const auto all = co_await sharing.store.summaries(call.context, call.bucket.record.id());
   if (!all) co_return Outcome<>();
   const WallMicros now = service_.layer.clock().wall();
   for (const links::LinkSummary& link : **all) {

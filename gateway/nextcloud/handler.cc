@@ -9,8 +9,6 @@
 namespace gabion::gateway::nextcloud {
 namespace {
 
-constexpr s3::ErrorCode kAppsNeedUpgrade{"ServiceUnavailable", 503,
-                                         "Nextcloud's apps can connect after `gabion admin upgrade finish`."};
 constexpr s3::ErrorCode kNoSuchRoute{"NotFound", 404, "Gabion does not have this part of Nextcloud's API."};
 
 Outcome<> find_app_route(Request& request) {
@@ -55,7 +53,6 @@ http::Route::Match Handler::match(const http::RequestHead& head) const {
 task<Outcome<>> Handler::serve(Request& request) {
   CO_CHECK(find_app_route(request));
   request.method = webdav::find_method(request.head.method);
-  if (!level_reached_()) co_return Failure(kAppsNeedUpgrade);
   if (request.route->access == nextcloud::Route::Access::user) {
     CO_CHECK(co_await await_key(service_, request));
     CO_CHECK(co_await authenticator_.identify(request));

@@ -16,14 +16,9 @@ class Handler final : public http::Route {
  public:
   using HostTest = std::function<bool(std::string_view host)>;
 
-  // `names_bucket`: whether the host is an S3 bucket or website. `level_reached`: whether the cluster stamps folders.
-  Handler(const Service& service, webdav::Authenticator& authenticator, webdav::WebDavMetrics& metrics, HostTest names_bucket,
-          std::function<bool()> level_reached)
-      : service_(service),
-        authenticator_(authenticator),
-        metrics_(metrics),
-        names_bucket_(std::move(names_bucket)),
-        level_reached_(std::move(level_reached)) {}
+  // `names_bucket`: whether the host is an S3 bucket or website.
+  Handler(const Service& service, webdav::Authenticator& authenticator, webdav::WebDavMetrics& metrics, HostTest names_bucket)
+      : service_(service), authenticator_(authenticator), metrics_(metrics), names_bucket_(std::move(names_bucket)) {}
 
   Match match(const http::RequestHead& head) const override;
   task<void> handle(http::Exchange& connection) override;
@@ -35,7 +30,6 @@ class Handler final : public http::Route {
   webdav::Authenticator& authenticator_;
   webdav::WebDavMetrics& metrics_;
   const HostTest names_bucket_;
-  const std::function<bool()> level_reached_;
 };
 
 }  // namespace gabion::gateway::nextcloud

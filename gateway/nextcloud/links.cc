@@ -33,7 +33,7 @@ task<Outcome<std::vector<links::LinkSummary>>> own_links(const Service& service,
                                                          const objects::SyncDisk& disk) {
   std::vector<links::LinkSummary> out;
   if (disk.share) co_return out;
-  const auto all = co_await service.links.service().store.summaries(request.context, disk.record.id(), true);
+  const auto all = co_await service.links.service().store.summaries(request.context, disk.record.id());
   if (!all) co_return objects::failure(request, all.error());
   for (const links::LinkSummary& link : **all) {
     if (link.creator == request.identity->id) out.push_back(link);

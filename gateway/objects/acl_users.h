@@ -1,6 +1,5 @@
 // Ties the entries of a Swift ACL that name a user to that user's id, so that a later user of the name does not inherit them.
-// Each has a record, an encoded Creator, in the `creators` of its container or account, from metadata::kLevelRights on.
-// Thread-safe.
+// Each has a record, an encoded Creator, in the `creators` of its container or account. Thread-safe.
 #pragma once
 
 #include <string_view>

@@ -14,7 +14,6 @@
 #include "gateway/objects/rules/new_version.h"
 #include "gateway/objects/rules/renewal.h"
 #include "gateway/policy/policy.h"
-#include "metadata/level.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -100,8 +99,7 @@ task<Outcome<>> write_document(const Backend& backend, const Call& call, metadat
   co_return Outcome<>();
 }
 
-Outcome<> check_replicable(const Backend& backend, const metadata::Bucket& bucket) {
-  if (!has_level(backend, metadata::kLevelImports)) return needs_upgrade("Replication");
+Outcome<> check_replicable(const metadata::Bucket& bucket) {
   if (is_disk(bucket)) return Failure(kNotOnDisks, "A disk cannot be replicated. A backup protects it.");
   if (bucket.versioning() == metadata::VERSIONING_ENABLED) return {};
   return Failure(s3::kInvalidRequest, "Versioning must be 'Enabled' on the bucket to apply a replication configuration");
@@ -136,20 +134,13 @@ task<Outcome<>> Buckets::set_document(const Call& call, metadata::DocumentKind k
   if (kind == metadata::DOCUMENT_LIFECYCLE && !content.empty() && call.bucket.record.mfa_delete()) {
     co_return Failure(s3::kInvalidRequest, "Cannot put lifecycle configuration on a bucket that has MFA enabled");
   }
-  if (kind == metadata::DOCUMENT_ENCRYPTION && !has_level(backend_, metadata::kLevelClients)) {
-    ObjectEncryption encryption = *decode_default_encryption(content);
-    if (encryption.blocks_customer_keys()) co_return needs_upgrade("BlockedEncryptionTypes");
-    encryption.clear_blocks_customer_keys();
-    content = encryption.SerializeAsString();
-  }
-  if (kind == metadata::DOCUMENT_REPLICATION && !content.empty()) CO_CHECK(check_replicable(backend_, call.bucket.record));
+  if (kind == metadata::DOCUMENT_REPLICATION && !content.empty()) CO_CHECK(check_replicable(call.bucket.record));
   if (content.empty() && !revision && document_revision(call.bucket.record, kind) == 0) co_return Outcome<>();
   co_return co_await write_document(backend_, call, kind, std::move(content), revision);
 }
 
 task<Outcome<>> Buckets::set_policy(const Call& call, std::string text, iam::PolicyPtr policy, bool confirmed) const {
   CO_CHECK(co_await require_of_bucket_now(backend_, call, "s3:PutBucketPolicy"));
-  if (policy->repeats_sid() && !has_level(backend_, metadata::kLevelClients)) co_return needs_upgrade("A repeated Sid");
   if (!confirmed && !could_change_policy(backend_, call, policy)) {
     co_return Failure(kMalformedPolicy,
                       "This policy would keep you from changing it again. To confirm that, send the header "

@@ -11,7 +11,6 @@
 #include "gateway/objects/rules/renewal.h"
 #include "gateway/objects/rules/replicas.h"
 #include "gateway/objects/versions.h"
-#include "metadata/level.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -73,9 +72,7 @@ task<Outcome<>> set_attributes_change(const Backend& backend, const Call& call, 
   metadata::ChangeVersion::Attributes& attributes = *command.mutable_attributes();
   attributes = *change.attributes;
   if (change.seen) command.set_if_sequence(change.seen->sequence());
-  if (change.seen && is_disk(call.bucket.record) && has_level(backend, metadata::kLevelRights)) {
-    command.set_if_posted_us(change.seen->posted_us());
-  }
+  if (change.seen && is_disk(call.bucket.record)) command.set_if_posted_us(change.seen->posted_us());
   if (change.seen && is_disk(call.bucket.record) && !attributes.has_mtime_ns()) {
     const auto mtime = mtime_in(attributes.user_metadata());
     if (mtime && mtime != mtime_in(change.seen->user_metadata())) attributes.set_mtime_ns(*mtime);
@@ -83,7 +80,7 @@ task<Outcome<>> set_attributes_change(const Backend& backend, const Call& call, 
   CO_CHECK(co_await check_link_change(backend, call, change.seen, attributes));
   // Other links cannot be changed, so they keep their creator.
   if (!attributes.has_link() || attributes.link().kind() == metadata::LINK_DYNAMIC) {
-    set_link_creator(backend, call, attributes.has_link(), *attributes.mutable_headers());
+    set_link_creator(call, attributes.has_link(), *attributes.mutable_headers());
   }
   co_return Outcome<>();
 }

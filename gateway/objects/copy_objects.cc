@@ -10,7 +10,6 @@
 #include "gateway/objects/rules/sharing.h"
 #include "gateway/objects/rules/stored_body.h"
 #include "gateway/objects/rules/swift_quotas.h"
-#include "metadata/level.h"
 #include "metadata/same_bytes.h"
 
 namespace gabion::gateway::objects {
@@ -109,7 +108,7 @@ task<Outcome<std::optional<metadata::Version>>> copy_once(const Backend& backend
   CO_CHECK(check_copied_size(call, range.length));
   if (has_swift_quota(call)) CO_CHECK(co_await check_swift_quotas(backend, call, key, range.length));
   // The copy of a file onto itself changes only its attributes.
-  const bool absorbs = (is_in_place || options.write.absorbs) && is_disk(bucket) && has_level(backend, metadata::kLevelRights);
+  const bool absorbs = (is_in_place || options.write.absorbs) && is_disk(bucket);
   bool takes_no_room = false;
   if (absorbs && from.record.id() == bucket.id() && range.length == object.version().size() && call.state.permit != nullptr &&
       call.state.permit->has_quota()) {
@@ -155,9 +154,7 @@ task<Outcome<std::optional<metadata::Version>>> copy_once(const Backend& backend
     CO_CHECK(co_await confirm_copy(backend, call, source, key));
   }
   set_origin(call, metadata::CAUSE_COPY, command);
-  if (is_in_place && source.object.version && is_disk(bucket) && has_level(backend, metadata::kLevelRestorePoints)) {
-    command.mutable_origin()->set_undoes(true);
-  }
+  if (is_in_place && source.object.version && is_disk(bucket)) command.mutable_origin()->set_undoes(true);
   CO_TRY(const auto result, co_await try_commit(backend, call, std::move(command), written.writer.get()));
   if (result.outcome() == metadata::SOURCE_GONE) co_return std::optional<metadata::Version>();
   if (result.outcome() != metadata::APPLIED) co_return refusal(call, result, {key});

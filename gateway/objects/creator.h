@@ -1,5 +1,5 @@
 // Records who stored something that acts later, such as a TempURL key or a symlink, and finds that caller's present rights. The
-// record is an encoded Creator (container.proto), stored from metadata::kLevelRights on. Thread-safe.
+// record is an encoded Creator (container.proto). Thread-safe.
 #pragma once
 
 #include <string>

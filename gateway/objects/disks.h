@@ -106,8 +106,6 @@ class Disks {
 
   // What counts against the caller's own quota, also where it has lost access; the largest first. After list().
   task<Outcome<std::vector<Holding>>> holdings(const Call& call) const;
-  // Whether the cluster's feature level allows the records of what is new to a user.
-  bool has_marks() const;
 
   // --- Of Call::bucket. ---
 

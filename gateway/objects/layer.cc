@@ -2,7 +2,6 @@
 
 #include "gateway/objects/rules/backend.h"
 #include "gateway/objects/rules/catalog.h"
-#include "metadata/level.h"
 
 namespace gabion::gateway::objects {
 
@@ -22,13 +21,6 @@ Clock& Layer::clock() const { return backend_->clock; }
 Rng& Layer::rng() const { return backend_->rng; }
 iam::CredentialSource& Layer::credentials() const { return backend_->credentials; }
 s3::Md5Lanes* Layer::md5_lanes() const { return backend_->md5_lanes(); }
-bool Layer::stores_creators() const { return has_level(*backend_, metadata::kLevelRights); }
-bool Layer::has_disk_moves() const { return has_level(*backend_, metadata::kLevelDiskMoves); }
-
-Outcome<> Layer::check_minio_level(std::string_view what) const {
-  if (!has_level(*backend_, metadata::kLevelMinio)) return needs_upgrade(what);
-  return {};
-}
 
 task<Outcome<>> Layer::catch_up(Context ctx) const {
   if (backend_->credentials.current()) co_return Outcome<>();

@@ -59,8 +59,7 @@ struct Companions {
   std::function<task<void>()> settle_usage = nullptr;  // waits until the meter's counts are durable, or cannot be made so
   std::function<s3::Md5Lanes*()> md5_lanes = nullptr;  // of the calling thread; may return nullptr
   Trace* trace = nullptr;
-  ChangeWatcher* watcher = nullptr;                // without it, a long poll returns at once
-  std::function<std::uint32_t()> level = nullptr;  // the cluster's feature level; without it, the newest
+  ChangeWatcher* watcher = nullptr;  // without it, a long poll returns at once
   FileLocks* locks = nullptr;
 };
 
@@ -77,9 +76,6 @@ class Layer {
   Rng& rng() const;
   iam::CredentialSource& credentials() const;
   s3::Md5Lanes* md5_lanes() const;
-  bool stores_creators() const;                              // the cluster's feature level allows the records of creator.h
-  bool has_disk_moves() const;                               // it allows moves between disks, and locks that bind every protocol
-  Outcome<> check_minio_level(std::string_view what) const;  // fails, naming `what`, below metadata::kLevelMinio
   // Before authentication: ServiceUnavailable if a revocation may be unknown to this node.
   task<Outcome<>> catch_up(Context ctx) const;
 

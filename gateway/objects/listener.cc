@@ -7,7 +7,6 @@
 #include "gateway/objects/change_watcher.h"
 #include "gateway/objects/inner_call.h"
 #include "gateway/objects/rules/catalog.h"
-#include "metadata/level.h"
 #include "metadata/lineage.h"
 
 namespace gabion::gateway::objects {
@@ -32,16 +31,10 @@ Listener::Listener(const Layer& layer, const Call& call) : backend_(*layer.backe
 Listener::~Listener() = default;
 
 task<Outcome<>> Listener::start() {
-  if (!has_level(backend_, metadata::kLevelClients)) co_return needs_upgrade("Listening for events");
   if (backend_.companions.watcher == nullptr) co_return Failure(s3::kServiceUnavailable);
   state_ = std::make_unique<State>(backend_.companions.watcher->watch(call_.bucket.record.id()));
   CO_TRY(state_->cursors, co_await read_heads());
   co_return Outcome<>();
-}
-
-task<Outcome<Listener::Heads>> Listener::subscription_start() {
-  if (!has_level(backend_, metadata::kLevelEventHealth)) co_return Heads();
-  co_return co_await read_heads();
 }
 
 task<Outcome<Listener::Heads>> Listener::read_heads() {

@@ -23,8 +23,8 @@ class Listener {
   ~Listener();
 
   using Heads = std::map<std::uint32_t, std::uint64_t>;  // the last sequence, by group
-  // Where a subscription that is stored now begins. Empty if the feature level does not allow storing that.
-  task<Outcome<Heads>> subscription_start();
+  // Where a subscription that is stored now begins.
+  task<Outcome<Heads>> read_heads();
 
   task<Outcome<>> start();
   // Waits without an admission slot, also through a failure of the metadata. Empty if nothing came in time. Absent if the
@@ -33,7 +33,6 @@ class Listener {
 
  private:
   struct State;
-  task<Outcome<Heads>> read_heads();
   task<Result<Entries>> read();
   task<Result<std::vector<std::uint32_t>>> read_groups();  // of the bucket
   task<Result<void>> add_new_groups(std::vector<std::uint32_t> groups);

@@ -43,9 +43,8 @@ inline constexpr s3::ErrorCode kRepeated{"Repeated", 409, "An operation with thi
 inline constexpr s3::ErrorCode kNotOnDisks{"NotSupportedOnDisks", 409, "A disk does not support this."};
 inline constexpr s3::ErrorCode kCursorExpired{"CursorExpired", 410, "The changes since this cursor are no longer kept."};
 inline constexpr s3::ErrorCode kForeignCursor{"ForeignCursor", 410, "The cursor is not one of this disk."};
-inline constexpr s3::ErrorCode kListAgain{
-    "ListAgain", 410,
-    "A folder was moved into the shared folder or out of it. List it again; gabion-sync does that from version 0.3.0 on."};
+inline constexpr s3::ErrorCode kListAgain{"ListAgain", 410,
+                                          "A folder was moved into the shared folder or out of it. List it again."};
 inline constexpr s3::ErrorCode kRestoreInProgress{
     "RestoreInProgress", 503, "The disk is being restored from a backup. It can be changed and synced when that is complete."};
 inline constexpr s3::ErrorCode kChangesLeftOut{"ChangesLeftOut", 410, "The disk was restored to a time before this cursor."};

@@ -14,7 +14,6 @@
 #include "gateway/objects/rules/stored_body.h"
 #include "gateway/objects/rules/swift_quotas.h"
 #include "gateway/objects/versions.h"
-#include "metadata/level.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -155,7 +154,7 @@ task<Outcome<Stored>> Objects::put(const Call& call, const std::string& key, Bod
   put.set_bucket(bucket.id());
   put.set_key(key);
   put.set_versioning(bucket.versioning());
-  put.set_absorbs(options.absorbs && is_disk(bucket) && has_level(backend_, metadata::kLevelRights));
+  put.set_absorbs(options.absorbs && is_disk(bucket));
   if (options.appendable) put.mutable_conditions()->set_if_sequence(0);
   stored.move_into(put);
   set_origin(call, options.cause, command);

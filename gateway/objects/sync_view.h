@@ -1,5 +1,5 @@
 // SyncView reads disks for clients that have no change feed. They compare the tags of folders, and take what a listing lacks for
-// deleted. It needs feature level 5. Thread-safe. References must outlive the tasks.
+// deleted. Thread-safe. References must outlive the tasks.
 #pragma once
 
 #include <functional>

@@ -149,7 +149,7 @@ class Trees {
   task<Outcome<ChangePage>> changes(const Call& call, const std::string& cursor, std::size_t limit, Duration wait = {}) const;
   // For a cursor that changes() refuses. kForeignCursor unless a restore is the reason.
   task<Outcome<RestorePoint>> restore_point(const Call& call, const std::string& cursor) const;
-  // From level 3 on, tells restore_point() that the folder is about to be rewound. `cursor` is that of the moment, or empty if
+  // Tells restore_point() that the folder is about to be rewound. `cursor` is that of the moment, or empty if
   // the server has nothing to undo. The caller has checked the right to write there.
   task<Outcome<>> record_rewind(const Call& call, const std::string& folder, const std::string& cursor) const;
   // The cursor of a moment, or without one of the present. kCursorExpired.
@@ -166,11 +166,10 @@ class Trees {
   // Brings deleted files back by removing their delete markers, in one commit and with a result for each. Each entry has
   // `marker`; at most 1,000. The caller needs the rights to read the versions and write the paths, but not to erase history.
   task<Outcome<std::vector<Outcome<>>>> undelete(const Call& call, const std::vector<Entry>& files) const;
-  // Whether a deleted file whose name was used again, a *buried* one, is an item of the trash. Before level 3 it is only history.
-  bool lists_buried() const;
-  // Makes a buried file live at a free path, with its id and history. `file` has `marker`.
+  // A deleted file whose name was used again is *buried*. Makes one live at a free path, with its id and history. `file` has
+  // `marker`.
   task<Outcome<metadata::Version>> restore_buried(const Call& call, const Entry& file, const std::string& to) const;
-  // From level 3 on, keeps a folder that find() has returned from ending when S3 or Swift empties it. Does nothing for a file.
+  // Keeps a folder that find() has returned from ending when S3 or Swift empties it. Does nothing for a file.
   task<Outcome<>> keep_folder(const Call& call, const Entry& folder) const;
   // Erases a noncurrent version that is empty, or whose bytes the call has written again. The caller needs the right to write the
   // path, and no policy may keep it from erasing versions there, but it need not be a manager.

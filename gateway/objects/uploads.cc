@@ -18,7 +18,6 @@
 #include "gateway/objects/rules/sharing.h"
 #include "gateway/objects/rules/stored_body.h"
 #include "gateway/objects/rules/upload_lookup.h"
-#include "metadata/level.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -46,7 +45,6 @@ void keep_demanded_facts(const Backend& backend, const Call& call, metadata::Ver
 // The version is read first, so a write that comes between these steps defeats the upload.
 task<Outcome<>> bind_upload(const Backend& backend, const Call& call, const std::string& key,
                             const metadata::Preconditions& conditions, metadata::Upload& upload) {
-  if (!has_level(backend, metadata::kLevelMinio)) co_return needs_upgrade("A condition at the start of an upload");
   CO_TRY(const auto current, co_await current_version(backend, call, key));
   upload.set_if_sequence(current ? current->sequence() : 0);
   CO_TRY(const auto stored, co_await stored_conditions(backend, call, key, conditions));

@@ -303,17 +303,14 @@ Result<Statement> read_statement(const json::value& value, std::string_view plac
   return out;
 }
 
-Result<void> check_sid(const json::value& statement, std::string_view place, Kind kind, std::set<std::string>& seen,
-                       bool& repeated) {
+Result<void> check_sid(const json::value& statement, std::string_view place, Kind kind, std::set<std::string>& seen) {
   const json::value* sid = statement.is_object() ? statement.get_object().if_contains("Sid") : nullptr;
   if (!sid) return {};
   const auto text = read_text(*sid, Scalars::refuse);
   if (!text || (kind != Kind::resource && !std::all_of(text->begin(), text->end(), is_letter_or_digit))) {
     return invalid(inside(place, "Sid"), "this must be a string of letters and digits");
   }
-  if (text->empty() || seen.insert(*text).second) return {};
-  repeated = true;
-  if (kind == Kind::resource) return {};
+  if (kind == Kind::resource || text->empty() || seen.insert(*text).second) return {};
   return invalid(inside(place, "Sid"), fmt::format("'{}' is used twice", *text));
 }
 
@@ -340,9 +337,8 @@ Result<std::shared_ptr<const Policy>> read_policy(const json::value& document, K
 
   std::vector<Statement> out;
   std::set<std::string> sids;
-  bool repeats_sid = false;
   const auto add = [&](const json::value& value, std::string_view place) -> Result<void> {
-    TRY_OK(check_sid(value, place, kind, sids, repeats_sid));
+    TRY_OK(check_sid(value, place, kind, sids));
     TRY(auto statement, read_statement(value, place, rules));
     out.push_back(std::move(statement));
     return {};
@@ -350,7 +346,7 @@ Result<std::shared_ptr<const Policy>> read_policy(const json::value& document, K
   if (!list->is_array()) TRY_OK(add(*list, "Statement"));
   else for (const json::value& value : list->get_array()) TRY_OK(add(value, fmt::format("Statement[{}]", out.size())));
   if (out.empty()) return Error(Errc::invalid, "Statement is empty");
-  return std::make_shared<const Policy>(std::move(out), repeats_sid);
+  return std::make_shared<const Policy>(std::move(out));
 }
 
 Result<void> check_size(std::string_view text, std::size_t most) {

@@ -128,8 +128,7 @@ bool Statement::ignores_person() const {
   return std::ranges::none_of(resources.patterns, &Pattern::has_variables) && std::ranges::none_of(conditions, asks_who);
 }
 
-Policy::Policy(std::vector<Statement> statements, bool repeats_sid)
-    : statements_(denials_first(std::move(statements))), repeats_sid_(repeats_sid) {
+Policy::Policy(std::vector<Statement> statements) : statements_(denials_first(std::move(statements))) {
   for (const Statement& statement : statements_) {
     if (statement.is_about("s3:getobject")) of_reading_.push_back(&statement);
   }

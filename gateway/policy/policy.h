@@ -41,7 +41,7 @@ struct Statement;
 
 class Policy {
  public:
-  explicit Policy(std::vector<Statement> statements, bool repeats_sid = false);
+  explicit Policy(std::vector<Statement> statements);
   ~Policy();
   Policy(const Policy&) = delete;
   Policy& operator=(const Policy&) = delete;
@@ -63,8 +63,6 @@ class Policy {
   std::vector<std::string> condition_keys() const;  // in lower case
   // For a policy that is about to be stored. invalid if a misspelled key disables a Deny, or lets an Allow pass unconditionally.
   Result<void> check_condition_keys() const;
-  // Only a resource's policy may, and release 0.1.0 cannot read one that does.
-  bool repeats_sid() const { return repeats_sid_; }
 
   // The policy for rights that a caller passes on to others, whose requests are not known: an Allow with a condition is left out,
   // and a Deny holds without its conditions. A resource's Deny that binds the others just as well is left out too.
@@ -78,7 +76,6 @@ class Policy {
  private:
   const std::vector<Statement> statements_;  // those that deny come first
   std::vector<const Statement*> of_reading_;  // those about s3:GetObject, which is asked for most
-  const bool repeats_sid_;
 };
 
 // Errc::invalid with a text that names the place: "Statement[2].Condition.IpAddress.aws:SourceIp: '10.0.0.0/33' is not a range of

@@ -11,7 +11,6 @@
 #include "gateway/objects/acl.h"
 #include "gateway/objects/names.h"
 #include "gateway/upkeep/notifications.pb.h"
-#include "metadata/level.h"
 
 namespace gabion::gateway::reports {
 namespace {
@@ -68,7 +67,6 @@ LogCarrier::LogCarrier(usage::Books& books, metadata::Metadata& metadata, Clock&
     : Periodic(clock, {"access-log-delivery", "cannot deliver access logs, will retry", carrier_interval(options.period),
                        {.leave = [this] { return post_.leave(); }}}),
       books_(books),
-      metadata_(metadata),
       clock_(clock),
       deliver_(std::move(deliver)),
       options_(std::move(options)),
@@ -124,9 +122,6 @@ task<Result<void>> LogCarrier::carry_all(Context ctx, const std::string& end) {
 
 // For health, which shows it until an operator acknowledges it.
 task<Result<void>> LogCarrier::record_loss(Context ctx, std::string page_name) {
-  const auto cluster = co_await metadata_.cluster_state(ctx);
-  if (!cluster && cluster.error().code != Errc::not_found) co_return cluster.error();
-  if (!cluster || cluster->state.level() < metadata::kLevelNodeReturn) co_return Result<void>();
   const auto page = co_await read_log_page(books_, ctx, std::move(page_name));
   upkeep::DeliveryStatus status;
   status.set_node(options_.node);

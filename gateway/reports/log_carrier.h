@@ -46,7 +46,6 @@ class LogCarrier final : public Periodic {
   task<Result<void>> record_loss(Context ctx, std::string page_name);
 
   usage::Books& books_;
-  metadata::Metadata& metadata_;
   Clock& clock_;
   const Deliver deliver_;
   const CarrierOptions options_;

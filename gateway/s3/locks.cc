@@ -74,7 +74,7 @@ void set_lock_headers(const Service& service, const Request& request, const meta
   }
 }
 
-// Level 0 stores no Lock.hold_off. There, a lock without a retention is taken for a hold that is off.
+// A stored lock may lack Lock.hold_off, so one without a retention is taken for a hold that is off.
 bool had_legal_hold(const metadata::Version& version) {
   const metadata::Lock& lock = version.lock();
   return version.has_lock() && (lock.legal_hold() || lock.hold_off() || lock.mode() == metadata::LOCK_NONE);

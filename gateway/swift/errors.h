@@ -25,8 +25,6 @@ inline constexpr s3::ErrorCode kUnmet{"PreconditionFailed", 412, "A condition of
 inline constexpr s3::ErrorCode kTooLarge{"TooLarge", 413, "Your request is too large."};
 inline constexpr s3::ErrorCode kUnsatisfiable{"RangeNotSatisfiable", 416, "The requested range is not satisfiable"};
 inline constexpr s3::ErrorCode kEtagMismatch{"EtagMismatch", 422, "The ETag header does not match the content"};
-inline constexpr s3::ErrorCode kUpgradeUnfinished{"NotImplemented", 501,
-                                                  "The Swift API needs a finished upgrade: run `gabion admin upgrade finish`"};
 
 inline Failure bad_request(std::string message) { return Failure(kBadRequest, std::move(message)); }
 

@@ -45,7 +45,7 @@ bool may_hold_any_key(const Service& service, const Request& request) {
   return user == nullptr || user->limits().ByteSizeLong() == 0;
 }
 
-// The users to whom release 0.2.0 shows a key. Any of them may have set one that has no creator, or may be signing with it.
+// The users who could have seen a key that has no creator. Any of them may have set it, or may be signing with it.
 std::vector<iam::IdentityPtr> possible_key_holders(const Service& service, const Request& request,
                                                    const iam::TenantView& tenant) {
   std::vector<iam::IdentityPtr> holders;
@@ -80,21 +80,16 @@ Outcome<> require_container_control(const Service& service, const Request& reque
   return service.layer.buckets.authorize_delegation(request, kTempUrlActions);
 }
 
-Outcome<> note_key_creators(const Service& service, const Request& request, const MetadataChanges& changes, Pairs& creators) {
+void note_key_creators(const Request& request, const MetadataChanges& changes, Pairs& creators) {
   for (const auto& change : changes) {
     if (!is_temp_url_key(change.first)) continue;
     const auto old = std::ranges::find(creators, change.first, &metadata::Pair::name);
     if (old != creators.end()) creators.erase(old);
     if (!change.second) continue;
-    if (service.layer.stores_creators()) {
-      metadata::Pair& creator = *creators.Add();
-      creator.set_name(change.first);
-      creator.set_value(objects::creator_record(request, request.tenant));
-    } else if (!may_hold_any_key(service, request)) {
-      return Failure(s3::kAccessDenied, "A TempURL key of this user needs a finished upgrade: run `gabion admin upgrade finish`");
-    }
+    metadata::Pair& creator = *creators.Add();
+    creator.set_name(change.first);
+    creator.set_value(objects::creator_record(request, request.tenant));
   }
-  return {};
 }
 
 void hide_foreign_keys(const Service& service, const Request& request, bool has_control, const Pairs& creators, Pairs& items) {

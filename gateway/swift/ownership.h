@@ -17,9 +17,8 @@ bool opens_expired(const Service& service, const Request& request);
 
 // Fails unless the caller may do, in all of Request::bucket, what a TempURL or form can do.
 Outcome<> require_container_control(const Service& service, const Request& request);
-// Notes the caller as the creator of the keys that `changes` sets, and forgets the creators of those that it removes. Below
-// metadata::kLevelRights nothing can be noted, so only a caller that may hold any key can set one.
-Outcome<> note_key_creators(const Service& service, const Request& request, const MetadataChanges& changes, Pairs& creators);
+// Notes the caller as the creator of the keys that `changes` sets, and forgets the creators of those that it removes.
+void note_key_creators(const Request& request, const MetadataChanges& changes, Pairs& creators);
 // Removes the keys that could give the caller more than it has. `has_control`: of the account or container that has the keys.
 void hide_foreign_keys(const Service& service, const Request& request, bool has_control, const Pairs& creators, Pairs& items);
 

@@ -97,7 +97,6 @@ task<Outcome<>> SwiftHandler::identify(Request& request, const Grant& grant) con
 }
 
 task<Outcome<>> SwiftHandler::serve(Request& request, const Grant& grant) const {
-  if (!level_reached_()) co_return Failure(kUpgradeUnfinished);
   CO_TRY(request.target, parse_target(request.head.target));
   CO_TRY(request.route, find_route(request));
   if (request.route->resource != Resource::info) {

@@ -16,9 +16,7 @@ class Request;
 
 class SwiftHandler final : public Api {
  public:
-  // `level_reached` tells whether the cluster is at metadata::kLevelSwift. It is called for each request, on any thread.
-  SwiftHandler(Service service, SwiftMetrics& metrics, std::function<bool()> level_reached)
-      : service_(service), metrics_(metrics), level_reached_(std::move(level_reached)) {}
+  SwiftHandler(Service service, SwiftMetrics& metrics) : service_(service), metrics_(metrics) {}
 
   task<void> handle(http::Exchange& exchange) override { return handle_granted(exchange, Grant()); }
   task<void> handle_granted(http::Exchange& exchange, Grant grant) override;
@@ -30,7 +28,6 @@ class SwiftHandler final : public Api {
 
   const Service service_;
   SwiftMetrics& metrics_;
-  const std::function<bool()> level_reached_;
 };
 
 }  // namespace gabion::gateway::swift

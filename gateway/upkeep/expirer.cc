@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "metadata/level.h"
-
 namespace gabion::gateway::upkeep {
 namespace {
 
@@ -44,17 +42,11 @@ task<Result<void>> Expirer::step(Context) {
     rescan_at_ = clock_.now() + kExpiryRescan;
     positions_.clear();
   }
-  return sweep_all(soon());
+  return sweep_all();
 }
 
 // Groups take turns page by page. While one has a backlog, the others are asked again after each interval.
-task<Result<void>> Expirer::sweep_all(Context ctx) {
-  if (!has_level_) {
-    const auto current = co_await metadata_.cluster_state(ctx);
-    if (!current && current.error().code != Errc::not_found) co_return current.error();
-    has_level_ = current && current->state.level() >= metadata::kLevelSwift;
-    if (!has_level_) co_return Result<void>();
-  }
+task<Result<void>> Expirer::sweep_all() {
   Result<void> outcome;
   std::vector<metadata::GroupId> busy;
   TimePoint ask_all_at = clock_.now();

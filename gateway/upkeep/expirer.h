@@ -35,7 +35,7 @@ class Expirer final : public Periodic {
   using Versionings = std::map<metadata::BucketId, metadata::Versioning>;
 
   task<Result<void>> step(Context ctx) override;
-  task<Result<void>> sweep_all(Context ctx);
+  task<Result<void>> sweep_all();
   // Adds the next groups in turn to those with a backlog.
   task<Result<void>> add_next_groups(std::vector<metadata::GroupId>& busy);
   // One page. True: the group has more to do.
@@ -52,7 +52,6 @@ class Expirer final : public Periodic {
   std::atomic<bool> paused_{false};
   // On the executor of start().
   data::RateLimit limit_;
-  bool has_level_ = false;
   std::size_t next_group_ = 0;  // a place in the list of groups
   std::map<metadata::GroupId, metadata::ExpiryPosition> positions_;
   std::map<metadata::GroupId, TimePoint> retry_at_;

@@ -28,8 +28,8 @@ void add_journal(Told& told, metadata::GroupId group, std::uint64_t sequence) {
   journal.set_sequence(sequence);
 }
 
-// A new group has its parent's entries of its keys, with the same sequences. A split that ended at feature level 0 has left no
-// record of the parent, and then more entries are delivered twice.
+// A new group has its parent's entries of its keys, with the same sequences. If the cluster state has no record
+// of the parent, more entries are delivered twice.
 std::uint64_t inherited_sequence(Told& told, metadata::GroupId group, const metadata::ClusterState& state) {
   const auto has_journal = [&told](metadata::GroupId other) { return find_journal(told, other) != nullptr; };
   const auto parent = metadata::predecessor_group(group, state, has_journal);

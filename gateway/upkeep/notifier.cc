@@ -9,7 +9,6 @@
 
 #include "common/log.h"
 #include "gateway/upkeep/broker_messages.h"
-#include "metadata/level.h"
 
 namespace gabion::gateway::upkeep {
 namespace {
@@ -113,8 +112,6 @@ task<Result<void>> Notifier::store_status(Context ctx) {
   std::string value = status.SerializeAsString();
   if (stored.value != value) {
     if (value.empty()) co_return co_await claims_.erase(ctx, std::string(kStatus), stored.revision);
-    CO_TRY(const auto cluster, co_await metadata_.cluster_state(lagging(ctx)));
-    if (cluster.state.level() < metadata::kLevelEventHealth) co_return Result<void>();
     CO_CHECK(co_await claims_.write(ctx, std::string(kStatus), stored.revision, std::move(value)));
   }
   lost_bucket_.clear();

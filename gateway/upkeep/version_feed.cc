@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "metadata/level.h"
 #include "metadata/version_log.pb.h"
 
 namespace gabion::gateway::upkeep {
@@ -18,7 +17,7 @@ task<Result<metadata::CommandResult>> commit_follow(Context ctx, metadata::Metad
     *command.mutable_follow_bucket() = follow;
     CO_TRY(auto result, co_await metadata.commit(ctx, std::move(command)));
     if (result.outcome() != metadata::APPLIED) {
-      co_return Error(Errc::unavailable, "following a bucket needs a finished upgrade: run `gabion admin upgrade finish`");
+      co_return Error(Errc::unavailable, "the metadata refused to follow the bucket: " + result.detail());
     }
     if (!result.more() || follow.action() == FollowBucket::START) co_return result;
     if (follow.action() == FollowBucket::DROP_HOLDS) follow.set_released(result.revision());
@@ -176,9 +175,6 @@ bool has_passed(const FeedCursor& cursor, std::string_view stored_key, std::uint
 }
 
 task<Result<void>> drop_holds(Context ctx, metadata::Metadata& metadata, metadata::BucketId bucket) {
-  const auto cluster = co_await metadata.cluster_state(ctx);
-  if (!cluster && cluster.error().code != Errc::not_found) co_return cluster.error();
-  if (!cluster || cluster->state.level() < metadata::kLevelFollowers) co_return Result<void>();
   FollowBucket follow;
   follow.set_bucket(bucket);
   follow.set_action(FollowBucket::DROP_HOLDS);

@@ -49,7 +49,7 @@ task<Result<void>> Bookkeeper::run_once(Context ctx) {
   const WallMicros month = beginning_of_month(options_.clock->wall());
   const auto traffic = co_await write_traffic(ctx);
   CO_CHECK(co_await take_stock_once(ctx));
-  if (!traffic || month == settled_month_ || !options_.has_hosting_level()) co_return traffic;
+  if (!traffic || month == settled_month_) co_return traffic;
   CO_CHECK(co_await note_settled(books_, ctx, options_.node, month));
   settled_month_ = month;
   co_return traffic;
@@ -99,7 +99,6 @@ task<Result<void>> Bookkeeper::take_stock_once(Context ctx) {
     CO_TRY(StockPage page, co_await take_stock(*options_.metadata, ctx, hour * kHour));
     for (StoredBucket& bucket : *page.mutable_buckets()) {
       for (StoredClass& stored : *bucket.mutable_classes()) stored.clear_upload_bytes();
-      if (!options_.has_hosting_level()) bucket.clear_changed_us();
     }
     const StockPage before = co_await stock_before(ctx, hour);
     raise_to(before, page);

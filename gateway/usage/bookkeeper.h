@@ -27,7 +27,6 @@ class Bookkeeper final : public Periodic {
     Clock* clock = nullptr;
     std::string source;           // names this run of this node
     NodeId node{};
-    std::function<bool()> has_hosting_level;
     std::function<bool()> leads;  // one node of the cluster
     Duration interval = std::chrono::seconds(5);
   };

@@ -4,7 +4,6 @@
 
 #include "common/calendar.h"
 #include "common/text.h"
-#include "metadata/level.h"
 
 namespace gabion::gateway::usage {
 namespace {
@@ -47,9 +46,6 @@ task<Result<std::string>> why_not_final(metadata::Metadata& metadata, Books& boo
   CO_TRY(const WallMicros missing_before, co_await read_noted_time(books, ctx, kRecoveryPage));
   if (end <= missing_before) co_return std::string("the recovery has not loaded the usage history yet");
   CO_TRY(const auto cluster, co_await metadata.cluster_state(ctx));
-  if (cluster.state.level() < metadata::kLevelHosting) {
-    co_return std::string("the upgrade is not finished; run: gabion admin upgrade finish");
-  }
   for (const metadata::NodeInfo& node : cluster.state.nodes()) {
     if (node.out()) continue;
     const NodeId id{node.id()};

@@ -10,8 +10,6 @@ namespace gabion::gateway::webdav {
 using objects::Failure;
 using objects::Outcome;
 
-inline constexpr s3::ErrorCode kUpgradeUnfinished{"ServiceUnavailable", 503,
-                                                  "WebDAV is available after `gabion admin upgrade finish`."};
 inline constexpr s3::ErrorCode kNeedsTls{
     "InsecureTransport", 403,
     "WebDAV sends the secret key with each request, so it needs HTTPS. Behind a proxy that ends TLS, the proxy must be among the "

@@ -76,9 +76,7 @@ Outcome<Lock> wanted_lock(const Service& service, const Request& request, const 
   lock.set_creator(request.identity->id);
   lock.set_owner(std::move(wish.owner));
   lock.set_expires_us(wanted_expiry(service, request));
-  if (service.layer.has_disk_moves()) {
-    lock.set_holder(request.identity->kind == iam::Identity::Kind::root ? "root" : request.identity->name);
-  }
+  lock.set_holder(request.identity->kind == iam::Identity::Kind::root ? "root" : request.identity->name);
   return lock;
 }
 
@@ -113,8 +111,7 @@ struct LockGrant {
   task<Outcome<>> store_and_fence() {
     lock.set_is_folder(target.is_folder());
     lock.clear_content();
-    if (service.layer.has_disk_moves() && !target.is_folder())
-      lock.set_content(target.entry ? target.entry->state().content() : 0);
+    if (!target.is_folder()) lock.set_content(target.entry ? target.entry->state().content() : 0);
     const Locks::Edit add = [this](LockTable& table) {
       Outcome<> added = add_lock(table, lock, target.at.disk_in_urls());
       if (added) may_be_stored = true;

@@ -93,7 +93,7 @@ std::string all_properties(const Description& subject, bool with_values) {
     if (const LiveValue value = live.value(subject)) out += live_element(live.name, with_values ? *value : std::string());
   }
   for (const DeadProperty& dead : subject.stored.properties()) {
-    if (is_quota({dead.space(), dead.name()})) continue;  // release 0.2.0 let clients store them
+    if (is_quota({dead.space(), dead.name()})) continue;  // a stored record may have them
     out += with_values ? dead.markup() : empty_element({dead.space(), dead.name()});
   }
   return out;

@@ -33,7 +33,6 @@ http::Route::Match WebDavHandler::match(const http::RequestHead& head) const {
 task<Outcome<>> WebDavHandler::serve(Request& request) {
   const http::RequestHead& head = request.head;
   request.method = find_method(head.method);
-  if (!level_reached_()) co_return Failure(kUpgradeUnfinished);
   const bool is_root = is_server_root(head.path());
   if (head.method == "OPTIONS" && head.find("access-control-request-method") && sender_of(head) == Sender::application) {
     if (!protects_secrets(head)) co_return Failure(kNeedsTls);

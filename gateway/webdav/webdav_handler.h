@@ -17,14 +17,9 @@ class WebDavHandler final : public http::Route {
  public:
   using HostTest = std::function<bool(std::string_view host)>;
 
-  // `names_bucket`: whether the host is an S3 bucket or website. `level_reached`: whether the cluster has disks.
-  WebDavHandler(Service service, Authenticator& authenticator, WebDavMetrics& metrics, HostTest names_bucket,
-                std::function<bool()> level_reached)
-      : service_(service),
-        metrics_(metrics),
-        names_bucket_(std::move(names_bucket)),
-        level_reached_(std::move(level_reached)),
-        authenticator_(authenticator) {}
+  // `names_bucket`: whether the host is an S3 bucket or website.
+  WebDavHandler(Service service, Authenticator& authenticator, WebDavMetrics& metrics, HostTest names_bucket)
+      : service_(service), metrics_(metrics), names_bucket_(std::move(names_bucket)), authenticator_(authenticator) {}
 
   Match match(const http::RequestHead& head) const override;
   task<void> handle(http::Exchange& connection) override;
@@ -35,7 +30,6 @@ class WebDavHandler final : public http::Route {
   const Service service_;
   WebDavMetrics& metrics_;
   const HostTest names_bucket_;
-  const std::function<bool()> level_reached_;
   Authenticator& authenticator_;
 };
 

@@ -6,7 +6,6 @@
 #include "common/text.h"
 #include "gateway/data/keys/key_records.pb.h"
 #include "gateway/objects/names.h"
-#include "metadata/level.h"
 #include "server/edges/edge_documents.h"
 #include "server/edges/nginx_file.h"
 
@@ -116,10 +115,6 @@ Result<EdgeRecord> new_edge(const EdgeCall& call, const doc::NewEdge& given) {
 
 task<Result<doc::EdgeConfiguration>> add_edge(EdgeCall& call, doc::NewEdge given) {
   CO_TRY(EdgeRecord edge, new_edge(call, given));
-  CO_TRY(const auto cluster, co_await call.metadata.cluster_state(call.ctx));
-  if (cluster.state.level() < metadata::kLevelEdges) {
-    co_return Error(Errc::denied, "edge caches need a finished upgrade: run `gabion admin upgrade finish`");
-  }
   CO_CHECK(co_await call.tenants.catch_up(call.ctx));
   CO_TRY(const std::uint64_t bucket, co_await find_edge_scope(call, edge));
   edge.set_bucket_id(bucket);

@@ -20,7 +20,6 @@ gateway::disk::DiskHandler* add_disk_api(const ClientApis::Needs& needs, gateway
   options.auth.region = needs.objects.options().region;
   options.auth.max_skew = needs.objects.options().max_skew;
   options.names_bucket = needs.objects.names_bucket();
-  options.level_reached = [&storage] { return storage.level() >= metadata::kLevelDisks; };
   options.quota_of = disk_quotas(storage.tenancy().limiter());
   auto& approvals = services.make<gateway::usage::Books>(storage.metadata(), storage.data(), "$approvals");
   auto& handler = services.make<gateway::disk::DiskHandler>(needs.objects.layer(), needs.people, needs.links.links(), approvals,
@@ -40,7 +39,6 @@ Result<ClientApis> add_client_apis(const ClientApis::Needs& needs, Services& ser
   auto& router = services.make<gateway::http::Router>(needs.iam_and_s3);
   router.add(services.make<mc::AdminDialect>(mc::Services{needs.people, storage.tenancy().passwords(), storage.admin_api(),
                                                           storage.audit(), config.region, storage.self(), storage.clock().now(),
-                                                          [&storage] { return storage.level() >= metadata::kLevelMinio; },
                                                           names_bucket, objects.options().event_targets}));
   router.add(services.make<mc::MetricsRoute>(storage.registry(), needs.sessions, storage.clock(), config.s3_metrics == "public",
                                              names_bucket));

@@ -23,7 +23,6 @@ namespace {
 
 gateway::links::Settings link_settings(const NodeLinks::Needs& needs) {
   const Config& config = needs.storage.config();
-  const Storage& storage = needs.storage;
   gateway::links::Settings out;
   out.enabled = config.disk_links == "on";
   const std::string& url = config.disk_url.empty() ? config.web_url : config.disk_url;
@@ -31,8 +30,6 @@ gateway::links::Settings link_settings(const NodeLinks::Needs& needs) {
   out.page = gateway::console::link_page(needs.bundle);
   out.notices = &needs.notices;
   out.page_policy = gateway::console::page_policy("'self'");
-  out.level_reached = [&storage] { return storage.level() >= metadata::kLevelDisks; };
-  out.rights_level_reached = [&storage] { return storage.level() >= metadata::kLevelRights; };
   return out;
 }
 

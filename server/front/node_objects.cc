@@ -59,7 +59,6 @@ NodeObjects::NodeObjects(Storage& storage, IoThreads& threads, gateway::iam::api
   companions.locks = &locks_;
   companions.watcher = &watcher_;
   companions.trace = &trace_api_.trace();
-  companions.level = [&storage] { return storage.level(); };
   companions.access_log = &reports_.access_log();
   if (storage.config().usage_durable == "yes") {
     companions.settle_usage = [&storage] { return storage.tenancy().bookkeeper().settle(); };

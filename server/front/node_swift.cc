@@ -59,7 +59,7 @@ struct SwiftParts {
         keystone(std::move(external)),
         authenticator(tokens, keystone.get(), needs.storage.config().swift_service_users),
         core({needs.layer, storage.tenancy().accounts(), authenticator, needs.storage.config().swift_keep_expired_seconds != 0},
-             metrics, [&storage] { return storage.level() >= metadata::kLevelSwift; }),
+             metrics),
         sign_in(site, tokens),
         front({site, core, authenticator, storage.tenancy().directory()}) {}
 

@@ -41,14 +41,12 @@ void add_webdav(const WebDavNeeds& needs, Services& services, gateway::http::Rou
   auto& share_names = services.make<webdav::ShareNames>(needs.layer, needs.storage.tenancy().directory());
   const webdav::Service service{needs.layer, needs.locks, services.make<webdav::Running>(), services.make<webdav::SetAside>(),
                                 needs.mover, share_names};
-  const auto has_level = [&storage = needs.storage] { return storage.level() >= metadata::kLevelDisks; };
   auto& authenticator = services.make<webdav::Authenticator>(needs.layer);
-  router.add(services.make<webdav::WebDavHandler>(service, authenticator, metrics, needs.names_bucket, has_level));
+  router.add(services.make<webdav::WebDavHandler>(service, authenticator, metrics, needs.names_bucket));
 
   auto& trees = services.make<gateway::nextcloud::UserTrees>(needs.layer, needs.storage.tenancy().directory());
   const gateway::nextcloud::Service apps{needs.layer, service, trees, needs.accounts, needs.favorites, needs.links};
-  const auto has_stamps = [&storage = needs.storage] { return storage.level() >= metadata::kLevelFolderStamps; };
-  router.add(services.make<gateway::nextcloud::Handler>(apps, authenticator, metrics, needs.names_bucket, has_stamps));
+  router.add(services.make<gateway::nextcloud::Handler>(apps, authenticator, metrics, needs.names_bucket));
 }
 
 }  // namespace gabion::serve

@@ -14,7 +14,6 @@ namespace {
 
 constexpr Duration kNoticesTick = std::chrono::milliseconds(500), kAlarmCheckMax = std::chrono::seconds(15);
 constexpr int kAlarmChecksInDelay = 12;
-constexpr metadata::Level kLevelChangeNotices = 5;
 
 }  // namespace
 
@@ -48,8 +47,8 @@ struct NodeNotices::Parts {
                 needs.people,
                 {needs.people.directory, needs.layer, storage.tenancy().limiter()},
                 storage.metadata()}),
-        api({setup, needs.outage.courier, storage.metadata(), holds(), clock, !needs.config.web_url.empty(),
-             [this] { return failures(); }, [this] { follow_settings(); }}) {
+        api({setup, needs.outage.courier, holds(), clock, !needs.config.web_url.empty(), [this] { return failures(); },
+             [this] { follow_settings(); }}) {
     queue.configure(setup.in_force());
     follow_settings();
   }
@@ -69,10 +68,7 @@ struct NodeNotices::Parts {
     return storage.keep_alarm_settings(std::move(copy));
   }
 
-  void follow_settings() {
-    needs.mailbox.set_has_mail(setup.in_force().has_mail());
-    needs.mailbox.set_tells_of_changes(storage.level() >= kLevelChangeNotices);
-  }
+  void follow_settings() { needs.mailbox.set_has_mail(setup.in_force().has_mail()); }
 
   bool leads() const { return storage.cluster_control().leader() == storage.self(); }
 

@@ -24,10 +24,10 @@ bool depends_on_provider(const gateway::iam::Tenant& tenant, const gateway::iam:
 
 OpenIdChecks::OpenIdChecks(Storage& storage, const gateway::iam::api::Backend& backend, const gateway::console::OpenId& openid,
                            Duration interval)
-    : Periodic(backend.clock, {"openid", "cannot check users at the provider", interval,
-                               gateway::upkeep::under_lease(storage.metadata(), backend.clock,
-                                                            static_cast<std::uint32_t>(storage.self()), "openid/", "check",
-                                                            [&storage] { return storage.level() >= metadata::kLevelPeople; })}),
+    : Periodic(backend.clock,
+               {"openid", "cannot check users at the provider", interval,
+                gateway::upkeep::under_lease(storage.metadata(), backend.clock, static_cast<std::uint32_t>(storage.self()),
+                                             "openid/", "check", [] { return true; })}),
       backend_(backend),
       openid_(openid) {}
 

@@ -169,10 +169,6 @@ task<ApiResult<std::string>> run_verb(const Services& services, const Verb& verb
   audited.action = &verb.action;
   CO_TRY(std::string body, co_await authenticate(services, exchange, audited));
   CO_CHECK(audited.check(services.audit));
-  if (audited.changes_something() && !services.level_reached()) {
-    co_return ApiError(kInvalidArgument,
-                       "Changes through MinIO's admin API need a finished upgrade: gabion admin upgrade finish");
-  }
   CO_TRY(const auto uri, gateway::s3::RequestTarget::parse(exchange.head().target));
   const api::RequestFacts facts(exchange.head(), audited.caller.identity.get(), audited.caller.access_key,
                                 services.iam.clock.wall());

@@ -23,7 +23,6 @@ struct Services {
   std::string region;
   NodeId self;
   TimePoint started;
-  std::function<bool()> level_reached;
   std::function<bool(std::string_view host)> names_bucket;
   std::vector<std::string> event_targets;  // NAME:KIND
 };

@@ -40,7 +40,7 @@ task<bool> reports_outage(const AlarmState& outage, const ClusterControl& contro
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     if (!answers[i]) continue;
     const auto body = answered_body(*answers[i]);
-    if (!body) continue;  // an earlier release, which may be relying on this node
+    if (!body) continue;  // the call failed, so that node may not report the outage
     const auto started = unsigned_in(*body, "startedMicros", 0);
     const auto has_quorum = flag_in(*body, "hasQuorum");
     if (!started || !has_quorum) continue;

@@ -9,7 +9,6 @@
 #include "common/typed.h"
 #include "gateway/http/address.h"
 #include "gateway/iam/contact.h"
-#include "metadata/level.h"
 #include "server/admin/cluster_view.h"
 #include "server/notices/alarm_documents.h"
 #include "server/notices/alarm_setup.h"
@@ -77,10 +76,6 @@ task<Result<doc::AlarmChannels>> show_alarms(AlarmCall& call) {
 
 // Returns the stored settings if this cluster may send.
 task<Result<AlarmSettings>> admit_sending(AlarmCall& call) {
-  CO_TRY(const auto cluster, co_await call.metadata.cluster_state(call.ctx));
-  if (cluster.state.level() < metadata::kLevelWeb) {
-    co_return Error(Errc::denied, "alarms need a finished upgrade: run `gabion admin upgrade finish`");
-  }
   CO_TRY(const bool rehearses, co_await call.holds.is_rehearsal(call.ctx));
   if (rehearses) co_return Error(Errc::denied, "this cluster is a rehearsal, which sends nothing");
   CO_TRY(AlarmSetup::Stored stored, co_await call.setup.read(call.ctx));

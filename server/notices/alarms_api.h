@@ -7,9 +7,6 @@
 #include "server/admin/admin_part.h"
 #include "server/admin/problem.h"
 
-namespace gabion::metadata {
-class Metadata;
-}
 namespace gabion::remotes {
 class Holds;
 }
@@ -24,7 +21,6 @@ class AlarmsApi final : public AdminPart {
   struct Needs {
     AlarmSetup& setup;
     Courier& courier;
-    metadata::Metadata& metadata;
     remotes::Holds& holds;
     Clock& clock;
     bool has_web_url;

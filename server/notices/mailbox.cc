@@ -112,7 +112,7 @@ void Mailbox::post(const gateway::iam::Notice& notice) {
 }
 
 void Mailbox::note_change(const gateway::iam::TenantData& before, const gateway::iam::TenantData& after) {
-  if (!are_sent() || !tells_of_changes_) return;
+  if (!are_sent()) return;
   for (const auto& [name, old, user] : gateway::iam::changed_entities(before.users, after.users)) {
     if (old == nullptr || user == nullptr || old->id() != user->id() || old->contact().address().empty()) continue;
     // An account that is in use is told even at an unconfirmed address, as an administrator's reset ends the confirmation.

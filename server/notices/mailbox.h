@@ -29,7 +29,6 @@ class Mailbox final : public gateway::iam::Notices {
   Mailbox(const gateway::iam::Directory& directory, Clock& clock, const std::string& web_url);
 
   void set_has_mail(bool has_mail) { has_mail_ = has_mail; }
-  void set_tells_of_changes(bool tells) { tells_of_changes_ = tells; }
   bool are_sent() const override { return has_mail_ && !console_.empty(); }
   void post(const gateway::iam::Notice& notice) override;
   bool is_within_rate(std::string_view asker) override;
@@ -51,7 +50,7 @@ class Mailbox final : public gateway::iam::Notices {
   const gateway::iam::Directory& directory_;
   Clock& clock_;
   const std::string console_;
-  std::atomic<bool> has_mail_{false}, tells_of_changes_{false};
+  std::atomic<bool> has_mail_{false};
   gateway::iam::SignInThrottle throttle_{clock_};
   std::atomic<std::uint64_t> requests_{0};
   std::mutex mutex_;                                // guards the rest

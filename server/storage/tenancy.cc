@@ -46,8 +46,7 @@ void Tenancy::share_limits(const metadata::ClusterState& state) {
   limiter_->set_gateways(static_cast<unsigned>(gateways));
 }
 
-void Tenancy::open_ledger(gateway::data::DataStore& data, const ClusterId& cluster, NodeId self, std::function<bool()> leads,
-                          std::function<bool()> has_hosting_level) {
+void Tenancy::open_ledger(gateway::data::DataStore& data, const ClusterId& cluster, NodeId self, std::function<bool()> leads) {
   auto sheets = gateway::usage::open_shared_sheets(fmt::format("{}-{}", cluster.to_hex(), to_string(self)));
   if (sheets)
     meter_.keep_in(*std::move(sheets));
@@ -60,7 +59,6 @@ void Tenancy::open_ledger(gateway::data::DataStore& data, const ClusterId& clust
   options.clock = &needs_.clock;
   options.source = fmt::format("{}-{:016x}", to_string(self), needs_.rng.next());
   options.node = self;
-  options.has_hosting_level = std::move(has_hosting_level);
   options.leads = std::move(leads);
   bookkeeper_ = std::make_unique<gateway::usage::Bookkeeper>(std::move(options));
 }

@@ -30,8 +30,7 @@ class Tenancy {
   explicit Tenancy(Needs needs);
 
   // The usage ledger is stored through the data path, which is opened later than the accounts.
-  void open_ledger(gateway::data::DataStore& data, const ClusterId& cluster, NodeId self, std::function<bool()> leads,
-                   std::function<bool()> has_hosting_level);
+  void open_ledger(gateway::data::DataStore& data, const ClusterId& cluster, NodeId self, std::function<bool()> leads);
   // Divides the limits among the gateways of the cluster, including those that are down for a while.
   void share_limits(const metadata::ClusterState& state);
 

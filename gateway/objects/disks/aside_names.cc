@@ -20,7 +20,7 @@ constexpr std::size_t kAsideSuffixBytes = kDeletedMark.size() + kMarkDigits + 1;
 // A longer name is cut, at the start of a character, to make room for the suffix.
 constexpr std::size_t kStemBytesMax = kNameBytesMax - kAsideSuffixBytes;
 constexpr std::size_t kCutStemBytesMin = kStemBytesMax - 3;
-// With a node id, the whole name that the rewinds of release 0.2.0 gave.
+// A stored name may consist of only this mark and a node id.
 constexpr std::string_view kNamelessMark = ".rewind-";
 
 bool is_lower_hex(std::string_view text) { return text.find_first_not_of("0123456789abcdef") == std::string_view::npos; }

@@ -2,7 +2,6 @@
 #include "gateway/objects/disks/rules.h"
 #include "gateway/objects/rules/access.h"
 #include "gateway/objects/rules/catalog.h"
-#include "metadata/level.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -190,7 +189,7 @@ task<Outcome<metadata::Version>> Trees::restore_buried(const Call& call, const E
 
 task<Outcome<>> Trees::keep_folder(const Call& call, const Entry& folder) const {
   const bool is_needed = folder.path().ends_with('/') && !folder.version().entry().kept();
-  if (!is_needed || !has_level(backend_, metadata::kLevelSeenDeletions)) co_return Outcome<>();
+  if (!is_needed) co_return Outcome<>();
   metadata::Command command;
   metadata::ChangeVersion& change = *command.mutable_change_version();
   change.set_bucket(call.bucket.record.id());

@@ -19,7 +19,6 @@
 #include "gateway/objects/rules/limits.h"
 #include "gateway/objects/rules/new_version.h"
 #include "gateway/objects/rules/renewal.h"
-#include "metadata/level.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -108,21 +107,19 @@ metadata::Command creation(const Backend& backend, const Call& call, const std::
   lifecycle.set_kind(metadata::DOCUMENT_LIFECYCLE);
   constexpr std::uint32_t kMinHistoryDays = 7;
   upkeep::Rules rules = with_history_days(upkeep::Rules(), history_days);
-  if (has_level(backend, metadata::kLevelRights)) rules.set_min_history_days(kMinHistoryDays);
+  rules.set_min_history_days(kMinHistoryDays);
   lifecycle.set_content(rules.SerializeAsString());
   Members members;
   members.set_title(title);
-  if (has_level(backend, metadata::kLevelRights)) members.mutable_link_rules()->set_least_role(ROLE_EDITOR);
+  members.mutable_link_rules()->set_least_role(ROLE_EDITOR);
   if (!manager.empty()) {
     Member& first = *members.add_members();
     first.set_id(manager);
     first.set_role(ROLE_MANAGER);
   }
-  if (members.ByteSizeLong() != 0) {
-    metadata::Document& document = *create.add_documents();
-    document.set_kind(metadata::DOCUMENT_MEMBERS);
-    document.set_content(members.SerializeAsString());
-  }
+  metadata::Document& document = *create.add_documents();
+  document.set_kind(metadata::DOCUMENT_MEMBERS);
+  document.set_content(members.SerializeAsString());
   return command;
 }
 
@@ -260,7 +257,7 @@ task<Outcome<>> Disks::create(Call& call, const NewDisk& disk) const {
   }
   const std::uint32_t days = disk.history_days.value_or(backend_.options.disk_history_days);
   CO_CHECK(check_history_days(days));
-  CO_TRY(const std::string title, checked_title(backend_, disk.title));
+  CO_TRY(const std::string title, checked_title(disk.title));
   const BucketName name{call.identity->tenant, disk.name};
   CO_CHECK(co_await refuse_name_of_share(backend_, call, name));
   metadata::Command command = creation(backend_, call, disk.name, days, writer_of(call), title);
@@ -314,8 +311,6 @@ task<Outcome<std::vector<Holding>>> Disks::holdings(const Call& call) const {
   std::ranges::stable_sort(out, std::greater(), &Holding::bytes);
   co_return out;
 }
-
-bool Disks::has_marks() const { return has_level(backend_, metadata::kLevelPeople); }
 
 std::uint64_t Disks::invited(const Call& call) const { return invited_at(call.bucket, *call.identity); }
 

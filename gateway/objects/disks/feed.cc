@@ -13,7 +13,6 @@
 #include "gateway/objects/inner_call.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/renewal.h"
-#include "metadata/level.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -180,20 +179,16 @@ std::optional<RestorePoint> find_restore_point(const Call& call, const std::stri
   return point;
 }
 
-// gabion-sync up to 0.3.0 takes the disk's state after kListAgain, uploads what differs after kForeignCursor, and otherwise
-// waits.
 Failure explain_refusal(const Call& call, const std::string& cursor, const Failure& refused) {
   if (refused.code == &kForeignCursor && restore_of(call).rehearsal()) return kRehearsalDisk;
   const auto point = refused.code == &kForeignCursor ? find_restore_point(call, cursor, {}) : std::nullopt;
   if (!point) return refused;
   const std::string restored = fmt::format("The disk was restored as of {}", iso_date(point->time));
   if (point->later == RestorePoint::Later::left_out) {
-    return {kChangesLeftOut, restored +
-                                 ", and this computer has later changes that must not come back. Upgrade gabion-sync, "
-                                 "which sets them aside, or sync the disk into a new, empty folder."};
+    return {kChangesLeftOut, restored + ", and this computer has later changes that must not come back."};
   }
   if (point->later == RestorePoint::Later::lost || !point->complete) return refused;
-  return {kListAgain, restored + ". List it again; gabion-sync does that from version 0.3.0 on."};
+  return {kListAgain, restored + ". List it again."};
 }
 
 // maintenance/keys/destroyer.cc empties a disk as this author before it deletes it. A client must not copy those changes.
@@ -287,7 +282,6 @@ task<Outcome<RestorePoint>> Trees::restore_point(const Call& call, const std::st
 
 task<Outcome<>> Trees::record_rewind(const Call& call, const std::string& folder, const std::string& cursor) const {
   constexpr int kAttempts = 16;
-  if (!has_level(backend_, metadata::kLevelRestorePoints)) co_return Outcome<>();
   UndoneSpan span;
   span.set_to_us(backend_.clock.wall());
   span.set_from_us(cursor.empty() ? span.to_us() : seen_until(own_cursor_key(call), cursor));

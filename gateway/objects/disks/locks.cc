@@ -6,7 +6,6 @@
 
 #include "gateway/objects/disks/rules.h"
 #include "gateway/objects/rules/catalog.h"
-#include "metadata/level.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -23,10 +22,6 @@ Failure locked_failure(const Call& call, const FileLock& lock, std::string_view 
   const bool names_holder = !lock.holder.empty() && is_own(call, call.bucket.record) && call.summary().api != "link";
   return {kFileLocked,
           fmt::format("{} has {} open. It can be changed once it is closed.", names_holder ? lock.holder : "Somebody", what)};
-}
-
-bool locks_bind(const Backend& backend) {
-  return backend.companions.locks != nullptr && has_level(backend, metadata::kLevelDiskMoves);
 }
 
 bool is_subject_to_locks(const metadata::Command& command) {
@@ -154,7 +149,7 @@ Outcome<> check_removable(const Call& call, std::span<const FileLock> locks, std
 }
 
 task<Result<metadata::CommandResult>> commit_unless_locked(const Backend& backend, const Call& call, metadata::Command command) {
-  if (!locks_bind(backend) || !is_subject_to_locks(command)) {
+  if (backend.companions.locks == nullptr || !is_subject_to_locks(command)) {
     co_return co_await backend.metadata.commit(call.context, std::move(command));
   }
   const std::size_t root = call.bucket.full_key({}).size();
@@ -177,7 +172,7 @@ task<Result<metadata::CommandResult>> commit_unless_locked(const Backend& backen
 }
 
 task<Outcome<std::vector<FileLock>>> Trees::locks(const Call& call) const {
-  if (!locks_bind(backend_)) co_return std::vector<FileLock>();
+  if (backend_.companions.locks == nullptr) co_return std::vector<FileLock>();
   CO_TRY(LockList found, co_await backend_.companions.locks->list(call));
   std::erase_if(found.locks, [&](const FileLock& lock) {
     const StatedFact prefix(call, "s3:prefix", std::string(folder_of(lock.path)));
@@ -188,7 +183,7 @@ task<Outcome<std::vector<FileLock>>> Trees::locks(const Call& call) const {
 }
 
 task<Outcome<>> Trees::fence_lock(const Call& call, const std::string& path, std::uint64_t generation) const {
-  if (!locks_bind(backend_)) co_return Outcome<>();
+  if (backend_.companions.locks == nullptr) co_return Outcome<>();
   metadata::Command command;
   metadata::FenceLock& fence = *command.mutable_fence_lock();
   fence.set_bucket(call.bucket.record.id());

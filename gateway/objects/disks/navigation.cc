@@ -11,7 +11,6 @@
 #include "gateway/objects/rules/access.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/renewal.h"
-#include "metadata/level.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -149,15 +148,12 @@ task<Outcome<EntryPage>> Trees::search(const Call& call, const std::string& text
 
 task<Outcome<EntryPage>> Trees::trash(const Call& call, const PageQuery& query) const {
   metadata::TreeRequest request = tree_request(call.bucket, metadata::TREE_TRASH);
-  request.set_with_buried(lists_buried());
+  request.set_with_buried(true);
   return scan_disk(backend_, call, std::move(request), query, kListVersions);
 }
 
-bool Trees::lists_buried() const { return has_level(backend_, metadata::kLevelSeenDeletions); }
-
 task<Outcome<ActivityPage>> Trees::activity(const Call& call, const NodeRef& ref, const PageQuery& query) const {
   CO_CHECK(require_whole_disk(backend_, call, kListVersions));
-  if (!has_level(backend_, metadata::kLevelRights)) co_return needs_upgrade("A folder's activity");
   metadata::TreeRequest request = tree_request(call.bucket, metadata::TREE_ACTIVITY);
   CO_CHECK(set_page(call, query, request));
   CO_TRY(auto page, co_await read_node(backend_, call, ref, std::move(request), kListVersions));

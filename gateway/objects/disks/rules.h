@@ -35,7 +35,7 @@ task<Outcome<metadata::Version>> rename_on_disk(const Backend& backend, const Ca
                                                 const std::string& to, const RenameOptions& options);
 
 // Without surrounding spaces. InvalidArgument for what cannot be the display name of a disk.
-Outcome<std::string> checked_title(const Backend& backend, std::string_view title);
+Outcome<std::string> checked_title(std::string_view title);
 
 metadata::TreeRequest tree_request(const KnownBucket& disk, metadata::TreeRead read);
 // Whether the caller may list the whole disk. `action` is s3:ListBucket or s3:ListBucketVersions.

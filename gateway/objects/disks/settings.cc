@@ -16,7 +16,6 @@
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/renewal.h"
 #include "gateway/policy/policy.h"
-#include "metadata/level.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -117,13 +116,12 @@ Outcome<> check_history_days(std::uint32_t days) {
   return Failure(s3::kInvalidArgument, fmt::format("History is kept for 1 to {} days.", kHistoryDaysMax));
 }
 
-Outcome<std::string> checked_title(const Backend& backend, std::string_view title) {
+Outcome<std::string> checked_title(std::string_view title) {
   title = trim(title);
   const auto is_control = [](unsigned char c) { return c < 0x20 || c == 0x7f; };
   if (title.size() > kNameBytesMax || !is_valid_utf8(title) || std::ranges::any_of(title, is_control)) {
     return Failure(s3::kInvalidArgument, "A display name is one line of at most 255 bytes of UTF-8.");
   }
-  if (!title.empty() && !has_level(backend, metadata::kLevelRights)) return needs_upgrade("A display name");
   return std::string(title);
 }
 
@@ -178,7 +176,7 @@ task<Outcome<>> Disks::leave(const Call& call, const std::function<Outcome<>(Mem
 
 task<Outcome<>> Disks::set_title(const Call& call, std::string title) const {
   const std::function<Outcome<>(Members&)> edit = [&](Members& members) -> Outcome<> {
-    TRY(*members.mutable_title(), checked_title(backend_, title));
+    TRY(*members.mutable_title(), checked_title(title));
     return {};
   };
   co_return co_await change_members(call, edit);
@@ -195,9 +193,6 @@ task<Outcome<Retention>> Disks::change_retention(const Call& call, RetentionChan
   CO_CHECK(co_await require_of_bucket_now(backend_, call, "s3:PutLifecycleConfiguration"));
   if (change.history_days) CO_CHECK(check_history_days(*change.history_days));
   const std::optional<std::uint32_t> least = change.min_history_days.value_or(std::nullopt);
-  if (least && !has_level(backend_, metadata::kLevelRights)) {
-    co_return Failure(s3::kInvalidRequest, "A minimum needs a finished upgrade: gabion admin upgrade finish");
-  }
   if (call.bucket.record.mfa_delete()) co_return Failure(s3::kInvalidRequest, "With MFA delete, history does not expire.");
   Retention changed;
   const auto edit = [&](upkeep::Rules& rules) -> Outcome<> {

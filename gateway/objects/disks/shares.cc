@@ -11,7 +11,6 @@
 #include "gateway/objects/disks/rules.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/renewal.h"
-#include "metadata/level.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -150,7 +149,6 @@ task<Outcome<std::vector<Entry>>> Disks::lineage(const Call& call, std::string n
 
 task<Outcome<Share>> Disks::plan_share(const Call& call, const metadata::NodeState& node) const {
   CO_CHECK(require_of_bucket(backend_, call, "s3:PutBucketAcl"));
-  if (!has_level(backend_, metadata::kLevelRights)) co_return needs_upgrade("Sharing a folder or file");
   const Trees trees(backend_);
   CO_TRY(const WallMicros changed, co_await trees.last_change(call));
   Share share;

@@ -10,7 +10,6 @@
 #include "gateway/objects/versions.h"
 #include "gateway/policy/account_number.h"
 #include "gateway/policy/policy.h"
-#include "metadata/level.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -65,13 +64,13 @@ void set_access(KnownBucket& bucket, const BucketAccess& access, const iam::Tena
   bucket.class_quotas = owner.class_quotas;
 }
 
-Outcome<> prepare_for_disk(const Backend& backend, const Call& call, metadata::Command& command) {
+Outcome<> prepare_for_disk(const Call& call, metadata::Command& command) {
   TRY_OK(check_open_for(call.bucket, command));
   if (!call.token.empty()) add_token(call, command);
-  if (call.identity && has_level(backend, metadata::kLevelRights)) {
+  if (call.identity) {
     command.mutable_origin()->set_author(call.visited_folder ? std::string(kVisitorAuthor) : call.identity->id);
   }
-  if (call.undoes && has_level(backend, metadata::kLevelRestorePoints)) command.mutable_origin()->set_undoes(true);
+  if (call.undoes) command.mutable_origin()->set_undoes(true);
   return call.bucket.share ? confine_command(call.bucket, command) : Outcome<>();
 }
 
@@ -255,7 +254,7 @@ void set_origin(const Call& call, metadata::Cause cause, metadata::Command& comm
 
 task<Outcome<metadata::CommandResult>> commit(const Backend& backend, const Call& call, metadata::Command command,
                                               Subject subject, data::Writer* writer) {
-  if (is_disk(call.bucket.record)) CO_CHECK(prepare_for_disk(backend, call, command));
+  if (is_disk(call.bucket.record)) CO_CHECK(prepare_for_disk(call, command));
   auto result = co_await send_command(backend, call, std::move(command));
   if (result && call.bucket.share) confine_result(*call.bucket.share, *result);
   if (writer && data::may_have_committed(result)) writer->release();
@@ -266,7 +265,7 @@ task<Outcome<metadata::CommandResult>> commit(const Backend& backend, const Call
 
 task<Outcome<metadata::CommandResult>> try_commit(const Backend& backend, const Call& call, metadata::Command command,
                                                   data::Writer* writer) {
-  if (is_disk(call.bucket.record)) CO_CHECK(prepare_for_disk(backend, call, command));
+  if (is_disk(call.bucket.record)) CO_CHECK(prepare_for_disk(call, command));
   auto result = co_await send_command(backend, call, std::move(command));
   if (result && call.bucket.share) confine_result(*call.bucket.share, *result);
   if (writer && data::may_have_committed(result)) writer->release();
@@ -298,18 +297,12 @@ Failure refusal(const Call& call, const metadata::CommandResult& result, Subject
     case metadata::SOURCE_GONE:
     case metadata::MOVED: return Failure(s3::kServiceUnavailable);
     case metadata::STALE:
-      if (result.detail() == "level") return needs_upgrade("A feature that this request uses");
+      if (result.detail() == "level") {
+        return {s3::kNotImplemented, "This request needs a finished upgrade: run `gabion admin upgrade finish`."};
+      }
       return Failure(call.state.compares_sequence ? s3::kPreconditionFailed : kChangedMeanwhile);
     default: return disk_refusal(result);
   }
-}
-
-bool has_level(const Backend& backend, std::uint32_t level) {
-  return !backend.companions.level || backend.companions.level() >= level;
-}
-
-Failure needs_upgrade(std::string_view what) {
-  return {s3::kNotImplemented, std::string(what) + " needs a finished upgrade: run `gabion admin upgrade finish`."};
 }
 
 Failure no_such_key(std::string_view key) { return Failure(s3::kNoSuchKey).with("Key", std::string(key)); }

@@ -67,10 +67,6 @@ task<Outcome<metadata::CommandResult>> try_commit(const Backend& backend, const 
 // What an outcome other than APPLIED means to the client.
 Failure refusal(const Call& call, const metadata::CommandResult& result, Subject subject = {});
 
-// Whether the cluster has reached a feature level, and the error for `what` while it has not.
-bool has_level(const Backend& backend, std::uint32_t level);
-Failure needs_upgrade(std::string_view what);
-
 Failure no_such_key(std::string_view key);
 Failure no_such_upload(std::string_view id);
 Failure is_delete_marker(const Call& call);

@@ -12,7 +12,6 @@
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/renewal.h"
 #include "gateway/objects/versions.h"
-#include "metadata/level.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -33,7 +32,7 @@ Outcome<> set_lock(const Backend& backend, const Call& call, std::string_view ke
   if (options.legal_hold) {
     TRY_OK(authorize(backend, call, call.bucket, "s3:PutObjectLegalHold", key));
     version.mutable_lock()->set_legal_hold(*options.legal_hold);
-    version.mutable_lock()->set_hold_off(!*options.legal_hold && has_level(backend, metadata::kLevelClients));
+    version.mutable_lock()->set_hold_off(!*options.legal_hold);
   }
   return {};
 }
@@ -150,12 +149,12 @@ Outcome<> fill_new_version(const Backend& backend, const Call& call, std::string
     out.set_writer(std::move(writer));
   }
   if (options.keeps_writer && attributes.has_arrived_in()) out.set_arrived_in(attributes.arrived_in());
-  if (call.visited_folder && has_level(backend, metadata::kLevelPeople)) out.set_arrived_in(*call.visited_folder);
+  if (call.visited_folder) out.set_arrived_in(*call.visited_folder);
   if (options.keeps_time) {
     out.set_modified_us(attributes.modified_us());
     *out.mutable_source() = attributes.source();
   }
-  if (!options.keeps_writer) set_link_creator(backend, call, out.has_link(), *out.mutable_headers());
+  if (!options.keeps_writer) set_link_creator(call, out.has_link(), *out.mutable_headers());
   TRY_OK(set_lock(backend, call, key, options, out));
   TRY_OK(set_owner_and_acl(backend, call, key, options, out));
   // An expiry time deletes the object.
@@ -165,10 +164,10 @@ Outcome<> fill_new_version(const Backend& backend, const Call& call, std::string
   return {};
 }
 
-void set_link_creator(const Backend& backend, const Call& call, bool has_link, TagSet& headers) {
+void set_link_creator(const Call& call, bool has_link, TagSet& headers) {
   const auto is_record = [](const metadata::Pair& header) { return header.name() == kLinkCreatorHeader; };
   headers.erase(std::remove_if(headers.begin(), headers.end(), is_record), headers.end());
-  if (!has_link || !has_level(backend, metadata::kLevelRights)) return;
+  if (!has_link) return;
   metadata::Pair& record = *headers.Add();
   record.set_name(std::string(kLinkCreatorHeader));
   record.set_value(creator_record(call, call.bucket.record.owner()));

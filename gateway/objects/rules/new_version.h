@@ -21,7 +21,7 @@ Outcome<std::string> choose_storage_class(const Backend& backend, const Call& ca
 Outcome<> fill_new_version(const Backend& backend, const Call& call, std::string_view key, const metadata::Version& attributes,
                            const WriteOptions& options, metadata::Version& out);
 // Makes the caller the creator of the link of a version with these headers, and removes an earlier record: see creator.h.
-void set_link_creator(const Backend& backend, const Call& call, bool has_link, TagSet& headers);
+void set_link_creator(const Call& call, bool has_link, TagSet& headers);
 Outcome<> authorize_tags(const Backend& backend, const Call& call, std::string_view key, const TagSet& tags);
 
 // Gives a version without a retention the bucket's default one. Only for buckets with object lock. Fails for a link

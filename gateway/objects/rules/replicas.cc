@@ -4,7 +4,7 @@
 
 #include "gateway/objects/disk_restore.h"
 #include "gateway/objects/rules/new_version.h"
-#include "metadata/level.h"
+#include "metadata/metadata.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -44,7 +44,6 @@ task<Outcome<metadata::Version>> newest_version(const Backend& backend, const Ca
 task<Outcome<std::uint64_t>> place_in_history(const Backend& backend, const Call& call, std::string_view key,
                                               const metadata::Version& replica) {
   constexpr std::uint64_t kStride = 4;  // leaves gaps for replicas that arrive out of order
-  if (!has_level(backend, metadata::kLevelReplicaHistory)) co_return Failure(kReplicaSuperseded);
   metadata::ListVersionsRequest request;
   request.bucket = call.bucket.record.id();
   request.prefix = key;
@@ -77,7 +76,6 @@ Outcome<> mark_replica(const Backend& backend, const Call& call, std::string_vie
                        metadata::Version& version) {
   const metadata::Bucket& bucket = call.bucket.record;
   TRY_OK(authorize(backend, call, call.bucket, version.delete_marker() ? "s3:ReplicateDelete" : "s3:ReplicateObject", key));
-  if (!has_level(backend, metadata::kLevelImports)) return needs_upgrade("Replication");
   if (metadata::is_disk(bucket.id())) return Failure(kNotOnDisks, "A disk accepts no replicas.");
   if (bucket.versioning() != metadata::VERSIONING_ENABLED) return Failure(kReplicaNeedsVersioning);
   if (stamp.time > backend.clock.wall() + kReplicaAheadMax) {

@@ -98,12 +98,9 @@ task<S3Result<>> put_bucket_notification(const Service& service, Request& reques
   CO_TRY(auto body, co_await payload->read_all(kNotificationBytesMax));
   const auto targets = targets_of_tenant(service.options, request.bucket.record.owner());
   CO_TRY(auto notifications, parse_notifications(std::move(body), targets, service.rng));
-  if (std::ranges::any_of(notifications.notifications(), &upkeep::Notification::has_minio_region)) {
-    CO_CHECK(service.layer.check_minio_level("An arn:minio"));
-  }
   CO_TRY(const auto before, co_await read_notifications(service, request));
   objects::Listener journals(service.layer, request);
-  CO_TRY(const auto heads, co_await journals.subscription_start());
+  CO_TRY(const auto heads, co_await journals.read_heads());
   set_beginnings(request, notifications, before, service.clock.wall(), heads);
   // An empty text: there is to be none.
   CO_CHECK(co_await service.buckets.set_document(request, metadata::DOCUMENT_NOTIFICATION, notifications.SerializeAsString()));

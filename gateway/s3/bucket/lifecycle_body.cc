@@ -434,9 +434,7 @@ S3Result<> check_lifecycle_rule(const objects::Layer& layer, const upkeep::Rule&
       return S3Error(kInvalidStorageClass).with("StorageClassRequested", name);
     }
   }
-  const bool only_counts = rule.keep_noncurrent() != 0 && rule.noncurrent_days() == 0;
-  if (!only_counts && !rule.expire_all_versions() && rule.marker_days() == 0) return {};
-  return layer.check_minio_level("A lifecycle action of MinIO");
+  return {};
 }
 
 bool is_count_ignored_by_minio(const upkeep::Rules& rules, const upkeep::Rule& rule) {

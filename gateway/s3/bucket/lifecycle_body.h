@@ -19,7 +19,7 @@ namespace gabion::gateway::s3 {
 // Rules without an id get one. Both forms are taken: with a filter, and the older one with a prefix alone.
 S3Result<upkeep::Rules> parse_lifecycle(std::string body, Rng& rng);
 
-// Whether the cluster has the storage classes and the feature level that the rule needs.
+// Whether the cluster has the storage classes that the rule needs.
 S3Result<> check_lifecycle_rule(const objects::Layer& layer, const upkeep::Rule& rule);
 
 // Whether `rule`, one of `rules`, would delete versions that MinIO keeps. MinIO ignores a count of versions in a rule with tags

@@ -49,10 +49,10 @@ task<Outcome<>> change_account(const Service& service, Request& request, Metadat
     if (!account.ParseFromString(content)) return Error(Errc::corrupt, "the settings of a Swift account cannot be decoded");
     const objects::Account before = account;
     applied = merge_metadata(*account.mutable_metadata(), changes);
-    if (applied) applied = note_key_creators(service, request, changes, *account.mutable_creators());
+    if (applied) note_key_creators(request, changes, *account.mutable_creators());
     if (applied && acl) applied = parse_account_acl(*acl, account);
     if (!applied) return Error(Errc::invalid, applied.error().message);
-    if (acl && service.layer.stores_creators()) note_account_acl_users(service, request, before, account);
+    if (acl) note_account_acl_users(service, request, before, account);
     content = account.SerializeAsString();
     return {};
   };

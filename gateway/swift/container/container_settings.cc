@@ -89,7 +89,7 @@ task<Outcome<>> change_versioning(const Service& service, const Request& request
 
 void note_container_acl_users(const Service& service, const Request& request, const ContainerChanges& changes,
                               const objects::Container& before, objects::Container& container) {
-  if ((!changes.read_acl && !changes.write_acl) || !service.layer.stores_creators()) return;
+  if (!changes.read_acl && !changes.write_acl) return;
   const std::string all = container.read_acl() + "," + container.write_acl();
   // A caller that may only remove entries grants nothing by keeping the others.
   const bool grants_again = before.read_acl() == container.read_acl() && before.write_acl() == container.write_acl() &&
@@ -152,7 +152,7 @@ task<Outcome<>> change_container(const Service& service, Request& request, Conta
   }
   const objects::Buckets::ContainerEdit edit = [&](objects::Container& container) -> Outcome<> {
     container.set_changed_us(layer.clock().wall());
-    TRY_OK(note_key_creators(service, request, changes.secrets, *container.mutable_creators()));
+    note_key_creators(request, changes.secrets, *container.mutable_creators());
     const objects::Container before = container;
     TRY_OK(apply_container_changes(changes, container));
     note_container_acl_users(service, request, changes, before, container);

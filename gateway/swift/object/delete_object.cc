@@ -101,7 +101,7 @@ class LargeObjectDeletion {
   task<Outcome<std::vector<objects::Segment>>> segments_of(const objects::Source& source, int depth) {
     if (depth > objects::kLargeObjectDepthMax) co_return Failure(kConflict, "The manifests are nested too deeply");
     CO_TRY(const objects::OpenObject object, co_await service_.layer.objects.open(request_, source));
-    // Release 0.2.0 could lock a manifest, which does not protect its segments.
+    // A stored manifest may have a lock, which does not protect its segments.
     if (is_link(object.version(), metadata::LINK_STATIC) &&
         objects::is_locked(object.version().lock(), service_.layer.clock().wall())) {
       co_return Failure(kForbidden, "The large object is locked, so its segments are kept");

@@ -69,9 +69,8 @@ task<Result<doc::PasswordLink>> reset_user(PeopleCall& call) {
 }
 
 // Answers with the changed user.
-task<Result<doc::User>> edit_user(PeopleCall& call, std::string what, bool sets_address,
+task<Result<doc::User>> edit_user(PeopleCall& call, bool sets_address,
                                   std::function<Result<void>(iam::TenantData&, iam::User&)> edit) {
-  CO_CHECK(co_await call.backend.accounts.check_web_level(call.ctx, std::move(what)));
   CO_TRY(call.user, co_await resolve_user(&call.backend, call.tenant, call.user, iam::Among::existing));
   iam::User changed;
   const iam::Accounts::Edit within = [&](iam::TenantData& data) -> Result<void> {
@@ -93,7 +92,7 @@ task<Result<doc::User>> set_contact(PeopleCall& call, doc::ContactRequest given)
     if (given.email) TRY_OK(iam::set_mail_address(user, *given.email, call.backend.rng));
     return language.empty() ? Result<void>() : iam::set_language(user, language);
   };
-  co_return co_await edit_user(call, "an email address or language", given.email.has_value(), edit);
+  co_return co_await edit_user(call, given.email.has_value(), edit);
 }
 
 task<Result<doc::User>> set_operator(PeopleCall& call, doc::OperatorRequest given) {
@@ -112,7 +111,7 @@ task<Result<doc::User>> set_operator(PeopleCall& call, doc::OperatorRequest give
     who.id = user.id();
     return iam::api::count_sign_out(data, who, nullptr, call.backend.clock.believed());
   };
-  co_return co_await edit_user(call, "an operator", false, edit);
+  co_return co_await edit_user(call, false, edit);
 }
 
 task<Result<doc::UserName>> rename_tenant_user(PeopleCall& call, doc::UserName given) {
@@ -217,17 +216,13 @@ task<Result<void>> check_new_mappings(const PeopleCall& call, const iam::TenantD
 }
 
 task<Result<doc::Ldap>> set_ldap(PeopleCall& call, doc::LdapRequest given) {
-  CO_CHECK(co_await call.backend.accounts.check_rights_level(call.ctx, "an LDAP directory"));
-  CO_TRY(const bool has_level, co_await call.backend.accounts.has_people_level(call.ctx));
   iam::TenantData trial = call.tenant->data();
   CO_CHECK(put_ldap_settings(given, call.backend, trial));
-  if (!has_level && !ldap::parse_url(trial.tenant.ldap().url()))
-    co_return Error(Errc::conflict, "several URLs need a finished upgrade: run `gabion admin upgrade finish`");
   CO_TRY(const LdapSurvey survey, co_await survey_ldap(*call.backend.ldap, trial));
   CO_CHECK(co_await check_new_mappings(call, trial));
   const iam::Accounts::Edit edit = [&](iam::TenantData& data) -> Result<void> {
     TRY_OK(put_ldap_settings(given, call.backend, data));
-    ldap::Mirror(data, has_level).name_groups(survey.groups);
+    ldap::Mirror(data).name_groups(survey.groups);
     return {};
   };
   CO_CHECK(co_await call.backend.accounts.change(call.ctx, call.actor(), edit));
@@ -244,7 +239,7 @@ Result<doc::LdapCheck> rehearse_ldap_sign_in(const PeopleCall& call, ldap::Reade
   if (person->disabled) return Error(Errc::conflict, person->dn + " is disabled or has expired in the directory");
   TRY_OK(reader.add_groups(*person));
   iam::TenantData data = call.tenant->data();
-  const auto admitted = ldap::Mirror(data, true).admit(*person, call.backend.clock.wall(), call.backend.rng);
+  const auto admitted = ldap::Mirror(data).admit(*person, call.backend.clock.wall(), call.backend.rng);
   if (!admitted) return admitted.error().as(Errc::conflict);
   const iam::User& user = *iam::find_external_user(data, person->id);
   if (user.disabled()) return Error(Errc::conflict, "the user is disabled here: gabion admin user enable " + user.name());

@@ -14,7 +14,6 @@
 #include "gateway/iam_api/directory_people.h"
 #include "gateway/links/links.h"
 #include "gateway/usage/stock.h"
-#include "metadata/level.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/cluster/admin_json.h"
 #include "server/admin/disks/disk_call.h"
@@ -353,16 +352,8 @@ constexpr std::array kDisksRoutes = {
     DisksRoute{route_to<DisksRequest, revoke_tenant_device>(doc::kRevokeDevice), DisksRoute::About::devices},
 };
 
-task<Result<void>> check_disks_level(metadata::Metadata& metadata, Context ctx) {
-  const auto current = co_await metadata.cluster_state(ctx);
-  if (!current && current.error().code != Errc::not_found) co_return current.error();
-  if (current && current->state.level() >= metadata::kLevelDisks) co_return Result<void>();
-  co_return Error(Errc::conflict, "disks need a finished upgrade: run `gabion admin upgrade finish`");
-}
-
 AdminResult run_disks_route(const DisksApi::Parts& parts, const DisksRoute& route, AdminCall asked) {
   auto& [ctx, sent, tenant_name, names, body, items] = asked;
-  CO_CHECK(co_await check_disks_level(*parts.metadata, ctx));
   CO_CHECK(check_body(route.operation, body));
   CO_TRY(const iam::TenantPtr tenant, co_await parts.accounts->tenant(ctx, tenant_name));
   const bool lists_disks = route.operation.id == doc::kListDisks.id;

@@ -12,7 +12,6 @@
 #include "gateway/iam_api/authorize.h"
 #include "gateway/iam_api/directory_people.h"
 #include "gateway/iam_api/facts.h"
-#include "metadata/level.h"
 #include "server/admin/disks/disk_handover.h"
 
 namespace gabion::serve {
@@ -117,10 +116,6 @@ task<Result<void>> check_handover_names(const iam::api::Backend& people, iam::Te
 
 task<Result<doc::Handover>> hand_over(const DisksApi::Parts& parts, const gateway::objects::Call& call,
                                       const iam::TenantView& tenant, std::string leaver_name, const doc::HandoverRequest& given) {
-  CO_TRY(const auto cluster, co_await parts.metadata->cluster_state(call.context));
-  if (cluster.state.level() < metadata::kLevelPeople) {
-    co_return Error(Errc::conflict, "a handover needs a finished upgrade: run `gabion admin upgrade finish`");
-  }
   CO_TRY(const iam::User* const leaver, iam::find_user(tenant, leaver_name, iam::Among::all_time));
   CO_TRY(const iam::User* const successor, find_successor(tenant, trim(given.to)));
   const gateway::links::Service& links = parts.links->service();
