@@ -4,7 +4,7 @@ include(GNUInstallDirs)
 
 install(TARGETS gabion RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 install(FILES conf/debian/gabion.sysusers DESTINATION lib/sysusers.d RENAME gabion.conf)
-install(FILES LICENSE README.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
+install(FILES CHANGELOG.md LICENSE README.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(FILES conf/gabion.toml conf/haproxy.cfg conf/nginx.conf DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 install(DIRECTORY conf/container conf/grafana conf/helm conf/prometheus DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)

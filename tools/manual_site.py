@@ -6,9 +6,15 @@ import textwrap
 from pathlib import Path
 from typing import Any
 
-LINK = re.compile(r"\[([^\[\]]+)\]\((?![a-z]+:)([^)#\s]+)[^)\s]*\)")
+LINK = re.compile(r"\[([^\[\]]+)\]\((?![a-z]+:)([^)#\s]+)([^)\s]*)\)")
 TOP_LEVEL_FENCE = re.compile(r"(^```.*?^```)", re.M | re.S)
 FENCE_IN_LIST = re.compile(r"^ +```\w*\n(.*?)^ +```$", re.M | re.S)
+CHANGELOG = "CHANGELOG.md"  # the only page from outside docs/
+
+
+def site_path(path: str) -> str | None:
+    """Of a file of the repository, if the site has it."""
+    return path.removeprefix("docs/") if path == CHANGELOG or path.startswith("docs/") else None
 
 
 def on_config(config: Any) -> None:
@@ -17,7 +23,12 @@ def on_config(config: Any) -> None:
     sections = re.split(r"^## (.*)\n", index, flags=re.M)[1:]
     config["nav"] = [{"Contents": "README.md"}]
     for heading, text in zip(sections[::2], sections[1::2]):
-        config["nav"].append({heading: [{title: path} for title, path in LINK.findall(text)]})
+        config["nav"].append({heading: [{title: path.removeprefix("../")} for title, path, _ in LINK.findall(text)]})
+
+
+def on_files(files: Any, config: Any) -> None:
+    file_class = type(next(iter(files)))  # so that this module needs no import of MkDocs, which has no types
+    files.append(file_class(CHANGELOG, str(Path(config["docs_dir"]).parent), config["site_dir"], config["use_directory_urls"]))
 
 
 def indent_list_contents(text: str) -> str:
@@ -27,16 +38,17 @@ def indent_list_contents(text: str) -> str:
     return re.sub(r"^( {4}.*\n)(?=\d+\. )", r"\1\n", text, flags=re.M)
 
 
-def name_source_file(link: re.Match[str], folder: str) -> str:
-    """The site has no files from outside docs/, so a link to one becomes its path in the repository."""
-    path = posixpath.normpath(posixpath.join("docs", folder, link[2]))
-    if path.startswith("docs/"):
-        return link[0]
+def convert_link(link: re.Match[str], page: str) -> str:
+    """A link to a file that the site lacks becomes its path in the repository."""
+    folder = posixpath.dirname(page)
+    path = posixpath.normpath(posixpath.join("" if page == CHANGELOG else "docs", folder, link[2]))
+    if target := site_path(path):
+        return f"[{link[1]}]({posixpath.relpath(target, folder or '.')}{link[3]})"
     return f"`{path}`" if link[1].strip("`") in path else f"{link[1]} (`{path}`)"
 
 
 def on_page_markdown(markdown: str, page: Any, **_: Any) -> str:
-    folder = posixpath.dirname(page.file.src_uri)
+    source = page.file.src_uri
     parts = TOP_LEVEL_FENCE.split(markdown)
-    parts[::2] = [LINK.sub(lambda link: name_source_file(link, folder), indent_list_contents(prose)) for prose in parts[::2]]
+    parts[::2] = [LINK.sub(lambda link: convert_link(link, source), indent_list_contents(prose)) for prose in parts[::2]]
     return "".join(parts)

@@ -13,6 +13,9 @@ def body(site):
     pages = {str(page.relative_to(REPOSITORY / "docs").with_suffix(".html")) for page in REPOSITORY.glob("docs/*/*.md")}
     indexed = {entry["location"] for entry in json.loads((site / "search/search_index.json").read_text())["docs"]}
     check("guide/quickstart.html" in pages and pages <= indexed, f"pages that the search lacks: {pages - indexed}")
+    check("CHANGELOG.html" in indexed, "the search lacks the changelog")
+    for page, link in (("operate/upgrade.html", "../CHANGELOG.html"), ("CHANGELOG.html", "operate/upgrade.html#upgrade-from-an")):
+        check(f'href="{link}' in (site / page).read_text().partition("<article")[2], f"{page} does not link to {link}")
     for page in site.rglob("*.html"):
         outside = re.findall(r'<(?:script|link|img|iframe)\b[^>]*(?:src|href)="(?:https?:)?//[^"]*', page.read_text())
         check_equal(outside, [], f"what {page.name} loads from elsewhere")
