@@ -17,7 +17,7 @@ std::string upgrade_summary(const doc::Upgrade& status) {
   return fmt::format("Feature level {}. Level {} has to wait: {}\n", level, newest, status.blocked_by);
 }
 
-// Absent for a node that is down, and while the leader runs a program that cannot tell.
+// Absent for a node that is down, and if the check fails.
 std::optional<bool> can_stop(Session& session, const doc::NodeProgram& node) {
   if (!node.up) return std::nullopt;
   const auto check = call(session, doc::kCheckStop, {}, doc::StopQuery{{node.name}});
