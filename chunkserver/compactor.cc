@@ -156,7 +156,6 @@ task<void> Compactor::wait_for_pace() {
 }
 
 task<Result<bool>> Compactor::erase_in_place(SegmentNumber number) {
-  if (!options_.may_punch()) co_return false;  // releases without holes never change a written record
   do {
     co_await wait_for_pace();
     const auto erased = co_await writer_.erase(number);

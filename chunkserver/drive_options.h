@@ -41,7 +41,6 @@ struct DriveOptions {
   bool orders_reads = false;
   // Shards of at least this size are freed by punching holes. Smaller holes would fragment the file system.
   std::size_t hole_bytes = 512 * KiB;
-  std::function<bool()> may_punch = [] { return false; };  // the cluster has the level for it. Thread-safe
   // Operations that may wait for the writer; more are turned away with `exhausted`.
   std::size_t queue_operations = 16384;
   // Space kept for removes and compaction: the larger of a share of the drive and a number of segments.

@@ -439,7 +439,7 @@ Result<void> DriveWriter::rebuild_now() {
 }
 
 Result<Recovered> DriveWriter::recover_step() {
-  if (!recovery_) recovery_.emplace(drive_, disk_, index_, table_, options_.may_punch());
+  if (!recovery_) recovery_.emplace(drive_, disk_, index_, table_);
   const Result<void> stepped = recovery_->step(clock_);
   const Recovered recovered = recovery_->result();
   if (!stepped || recovery_->is_done()) recovery_.reset();

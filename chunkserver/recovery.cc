@@ -115,7 +115,7 @@ Result<void> Recovery::read_segment(SegmentNumber number, std::uint64_t from) {
   update_->set_segment_bytes(number, size);
   move_to(number, size);
   result_.damaged_bytes += scanner.damaged_bytes();
-  if (may_punch_ && !scanner.zero_pages().empty()) {
+  if (!scanner.zero_pages().empty()) {
     update_->count_zeros(number, scanner.zero_pages());
     // A power cut may have left a part of a hole unpunched, and that must still be erased.
     if (scanner.damaged_bytes() != 0) update_->count_garbage(number);

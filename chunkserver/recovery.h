@@ -26,9 +26,9 @@ struct Recovered {
 
 class Recovery {
  public:
-  // Fills `table` too. `may_punch`: as in DriveOptions.
-  Recovery(const DriveId& drive, Disk& disk, ShardIndex& index, SegmentTable& table, bool may_punch)
-      : drive_(drive), disk_(disk), index_(index), table_(table), may_punch_(may_punch) {}
+  // Fills `table` too.
+  Recovery(const DriveId& drive, Disk& disk, ShardIndex& index, SegmentTable& table)
+      : drive_(drive), disk_(disk), index_(index), table_(table) {}
 
   // Reads whole segments for about two seconds. What a crash leaves to be read takes one step, however long that is.
   // A segment that cannot be read is an error, after which there is no further step.
@@ -58,7 +58,6 @@ class Recovery {
   Disk& disk_;
   ShardIndex& index_;
   SegmentTable& table_;
-  const bool may_punch_;
   std::vector<SegmentNumber> segments_;
   std::size_t next_ = 0;               // in segments_
   std::optional<IndexUpdate> update_;  // once it is known from where the log is read

@@ -106,7 +106,6 @@ task<Result<ShardSum>> RemoteShardStore::sum(Context ctx, ShardKey key) {
   ShardRequest question = request(ctx, &key);
   question.set_only_sum(true);
   CO_TRY(const auto answer, co_await ask(ctx, rpc::Method::shard_read, patience_.data, question.SerializeAsString(), {}));
-  if (!answer.payload.empty()) co_return sum_of(answer.payload);  // a node of an older version gives the bytes
   co_return ShardSum{answer.reply.length(), answer.reply.crc32c()};
 }
 

@@ -25,7 +25,7 @@ namespace {
 //   S block (16) index (1)  entry: segment, sequence, oldest (8 each), offset, length (4 each)
 // From level 3 on, an entry whose record owns its pages has one more byte. The stats of a segment with dead pages or holes
 // continue with: is all garbage dead, number of dead extents, then from and to of these and of the holes (4 each).
-// An empty extent at the end, which earlier releases skip, says that the segment has erased garbage.
+// An empty extent at the end says that the segment has erased garbage.
 constexpr char kPositionKey[] = "P";
 constexpr char kSegmentPrefix = 'G';
 constexpr char kShardPrefix = 'S';

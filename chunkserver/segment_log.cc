@@ -69,7 +69,7 @@ Result<LogPlace> SegmentLog::reserve(std::uint64_t bytes, std::uint64_t next_seq
                   .offset = offset_ == 0 ? kSegmentHeaderBytes : offset_,
                   .alignment = direct_ ? kAppendAlignment : kRecordAlignment,
                   .started_segment = offset_ == 0,
-                  .owns_pages_from = direct_ && options_.may_punch() ? options_.hole_bytes : SIZE_MAX};
+                  .owns_pages_from = direct_ ? options_.hole_bytes : SIZE_MAX};
 }
 
 Result<void> SegmentLog::start_segment() {

@@ -9,6 +9,7 @@
 namespace gabion {
 
 inline constexpr std::string_view kDriveFull = "drive_full", kFenced = "fenced", kRemoved = "removed";
+inline constexpr std::string_view kOtherRelease = "other_release";
 inline constexpr std::string_view kUnknownRoute = "unknown_route", kStalePlan = "stale_plan", kNoSoundCopy = "no_sound_copy";
 inline constexpr std::string_view kFewerVoters = "fewer_voters", kNoRedundancy = "no_redundancy";
 

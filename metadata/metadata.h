@@ -25,6 +25,9 @@
 namespace gabion::metadata {
 
 using BucketId = std::uint64_t;
+// A replicated version leaves so many sequences free, for older ones that arrive later.
+inline constexpr std::uint64_t kSequencesBelowReplica = 4096;
+
 // A disk is a versioned bucket with real folders: see docs/design/disks.md.
 inline constexpr BucketId kDiskBit = BucketId{1} << 48;
 constexpr bool is_disk(BucketId bucket) { return (bucket & kDiskBit) != 0; }
@@ -72,7 +75,7 @@ struct ListedObject {
   WallMicros posted = 0;
   WallMicros delete_at = 0;
   std::shared_ptr<const ObjectLink> link = nullptr;
-  WallMicros locked_until = 0;  // kHeldForEver with a legal hold. From kLevelHosting on
+  WallMicros locked_until = 0;  // kHeldForEver with a legal hold
 };
 inline constexpr WallMicros kHeldForEver = UINT64_MAX;
 
@@ -86,7 +89,6 @@ struct ListRequest {
   std::string range_from;
   std::string range_to;
   bool broken_off = false;  // `after` is the last key of a page that was broken off: nothing else is skipped
-  // --- From kLevelSwift on: older nodes ignore these. ---
   std::string before = {};  // keys less than this; empty: no bound
   // The same entries in descending order: `after` stays the lower bound, and the next page is asked for with `before` set to
   // ObjectPage.last, also after a page that was broken off. So Swift's marker is `before`, and its end_marker `after`.
@@ -123,7 +125,6 @@ struct ListVersionsRequest {
   std::size_t limit = 1000;    // versions and common prefixes together
   std::string range_from;      // as in ListRequest
   std::string range_to;
-  // --- From kLevelSwift on: older nodes ignore these. ---
   std::string before = {};  // keys less than this; empty: no bound
   // Keys descend, and the oldest version of each comes first. The markers still say where the page begins: at keys less than
   // `key_marker`, or, with a version, at newer versions of this key. Pages go on by VersionPage.next_*_marker as usual.
@@ -207,7 +208,7 @@ struct CountRequest {
 struct BucketCount {
   std::uint64_t objects = 0;
   std::uint64_t bytes = 0;
-  // False for a while after `upgrade finish` in a group with very many objects: CountCurrent has not passed the bucket yet, and
+  // False for a while after a migration of a group with very many objects: CountCurrent has not passed the bucket yet, and
   // the numbers are too low.
   bool complete = true;
   friend bool operator==(const BucketCount&, const BucketCount&) = default;
@@ -246,7 +247,6 @@ struct ExpiredPage {
 
 struct JournalPage {
   std::vector<JournalEntry> entries;
-  // Both are 0 from a node of release 0.1.0.
   std::uint64_t trimmed = 0;  // the highest sequence that is no longer kept: a cursor below it has expired
   std::uint64_t head = 0;     // the sequence of the bucket's last entry in this group
 };
@@ -299,7 +299,7 @@ class Metadata {
   virtual task<Result<Bucket>> bucket(Context ctx, std::string name) = 0;
   // By name. A long list is read in pages, so a bucket that is created or deleted during the call may or may not be in it.
   virtual task<Result<std::vector<Bucket>>> buckets(Context ctx) = 0;
-  // Those with a greater name. A node of release 0.1.0 ignores both arguments and returns all buckets.
+  // Those with a greater name.
   virtual task<Result<BucketPage>> bucket_page(Context ctx, std::string after, std::size_t limit) = 0;
   virtual task<Result<std::vector<Bucket>>> owned_buckets(Context ctx, OwnedBucketsRequest request) = 0;
   // One that the bucket's record names; its revision may be a later one by now.
@@ -351,20 +351,19 @@ class Metadata {
   RecordFollower& follower() const { return *follower_; }  // of those records
   virtual task<Result<Statistics>> statistics(Context ctx) = 0;  // of all groups together
 
-  // --- A node of release 0.1.0 answers these with Errc::invalid. ---
   // Callers include metadata/tree.pb.h.
   virtual task<Result<TreePage>> tree(Context ctx, TreeRequest request) = 0;
   // Callers include metadata/version_log.pb.h.
   virtual task<Result<VersionLogPage>> version_log(Context ctx, VersionLogRequest request) = 0;
-  // From kLevelTiers on. Callers include metadata/tiering.pb.h.
+  // Callers include metadata/tiering.pb.h.
   virtual task<Result<TierPage>> tiering(Context ctx, GroupId group, TierRequest request) = 0;
-  // Release 0.2.0 answers Errc::invalid too. Callers include metadata/block_index.pb.h.
+  // Callers include metadata/block_index.pb.h.
   virtual task<Result<BlockPage>> blocks(Context ctx, GroupId group, BlockRequest request) = 0;
   // Both are answered from the leader's memory, and include every change that was acknowledged before the call.
   virtual task<Result<ChangedBuckets>> changed_buckets(Context ctx, GroupId group, ChangePosition since) = 0;
   virtual task<Result<DirectoryChanges>> directory_changes(Context ctx, ChangePosition since) = 0;
 
-  // --- From kLevelSwift on. The defaults are for implementations that serve only a part of this interface. ---
+  // --- The defaults below are for implementations that serve only a part of this interface. ---
   // One read for each group that has any of the buckets, however many buckets and objects there are.
   virtual task<Result<CountPage>> counts(Context, CountRequest) { co_return Error(Errc::internal, "counts are not served here"); }
   // The group's objects that have expired and are not deleted yet, the earliest first.
@@ -372,13 +371,12 @@ class Metadata {
     co_return Error(Errc::internal, "the expiry index is not served here");
   }
 
-  // --- From kLevelLinks on. ---
   // What the group has of these contents, and which other groups may hold them.
   virtual task<Result<SharingPage>> sharing(Context, GroupId, SharingRequest) {
     co_return Error(Errc::internal, "links between groups are not served here");
   }
 
-  // --- Of use from kLevelHints on. With the defaults, callers do what they would do without them. ---
+  // --- With the defaults, callers do what they would do without them. ---
   virtual task<Result<Revisions>> revisions(Context) { co_return Error(Errc::invalid, "revisions are not served here"); }
   // As groups(), but it may leave out those that have no keys of these buckets.
   virtual task<Result<std::vector<GroupId>>> groups_of(Context ctx, std::vector<BucketId>) { return groups(ctx); }

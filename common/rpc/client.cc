@@ -21,8 +21,7 @@ struct PeerTable::Thread {
   Thread(PeerTable& table, Executor executor, Priority priority)
       : sweeper(table.clock_, table.options_.tick),
         tls(*table.options_.tls),
-        host{{std::move(executor), table.clock_, sweeper, table.options_.limits, table.metrics_,
-              table.options_.self.oldest_version},
+        host{{std::move(executor), table.clock_, sweeper, table.options_.limits, table.metrics_},
              {table.clock_, sweeper, tls, table.options_.self, priority},
              table.options_.connect_time,
              table.gate_,

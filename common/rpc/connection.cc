@@ -55,7 +55,7 @@ Connection::Connection(ConnectionHost& host, std::unique_ptr<net::ByteStream> st
       peer_(peer),
       name_(std::move(name)),
       handler_(handler),
-      writer_(*stream_, host.clock, [this](std::uint64_t id) { return mark_sent(id); }, host.oldest_version,
+      writer_(*stream_, host.clock, [this](std::uint64_t id) { return mark_sent(id); },
               host.metrics.bytes_out, host.metrics.bytes_bypassing) {}
 
 Connection::~Connection() { GABION_CHECK(pending_.empty() && serving_ == 0, "a connection is destroyed with calls under way"); }

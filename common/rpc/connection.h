@@ -61,7 +61,6 @@ struct ConnectionHost {
   net::DeadlineSweeper& sweeper;  // its interval is the precision of deadlines
   const ConnectionLimits limits;
   RpcMetrics& metrics;
-  const std::atomic<std::uint16_t>* oldest_version = nullptr;  // as in Identity
 };
 
 class Connection final : private net::DeadlineTarget {

@@ -15,8 +15,7 @@
 //          38  page_offset u16   of a payload that bypasses TLS in the sender's memory; the receiver places it likewise
 //
 // meta of a call or post is the message's header followed by the caller's trace id (u64); of an answer its header; of an
-// error and a refusal a code (u16, see status.h) and a text. The payload of an error is its reason, which release 0.5.0
-// neither sends nor reads.
+// error and a refusal a code (u16, see status.h) and a text. The payload of an error is its reason.
 //
 // Shards are ciphertext already, so from protocol version 4 on a large one bypasses TLS (ByteStream::has_bypass()). It has no
 // payload_crc. Its meta, which stays inside TLS, ends in a proof instead: a key that is used once, and the GMAC of the payload

@@ -11,7 +11,6 @@ constexpr std::size_t kBatchBytes = 16 * KiB;
 constexpr std::size_t kBypassingBatchBytes = 512 * KiB;
 // Below this, the key of the proof costs what encryption would.
 constexpr std::size_t kBypassFrom = 8 * KiB;
-constexpr std::uint16_t kBypassVersion = 4;
 
 enum Class : std::size_t { urgent, interactive, background };
 
@@ -90,12 +89,12 @@ std::vector<OutgoingFrame> FrameWriter::take_batch() {
   return batch;
 }
 
-// Only shards, as they are encrypted already, and only once the cluster has no node that would not understand.
+// Only shards, as they are encrypted already.
 bool FrameWriter::may_bypass(const OutgoingFrame& frame) const {
   const auto method = static_cast<Method>(frame.head.method);
   if (method != Method::shard_put && method != Method::shard_read) return false;
   if (frame.payload.size() != 1 || frame.payload.front().size() < kBypassFrom) return false;
-  return oldest_version_ != nullptr && *oldest_version_ >= kBypassVersion && stream_.has_bypass();
+  return stream_.has_bypass();
 }
 
 task<Result<void>> FrameWriter::write(std::vector<OutgoingFrame> batch) {

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <array>
-#include <atomic>
 #include <deque>
 #include <functional>
 #include <string>
@@ -24,11 +23,9 @@ class FrameWriter {
   // Asked when a call is about to be sent: false when its caller has given up. From true on it may reach the peer.
   using StillWanted = std::function<bool(std::uint64_t id)>;
 
-  // `oldest_version` is that of Identity.
-  FrameWriter(net::ByteStream& stream, Clock& clock, StillWanted still_wanted, const std::atomic<std::uint16_t>* oldest_version,
-              Counter& bytes_out, Counter& bytes_bypassing)
-      : stream_(stream), clock_(clock), still_wanted_(std::move(still_wanted)), oldest_version_(oldest_version),
-        bytes_out_(bytes_out), bytes_bypassing_(bytes_bypassing) {}
+  FrameWriter(net::ByteStream& stream, Clock& clock, StillWanted still_wanted, Counter& bytes_out, Counter& bytes_bypassing)
+      : stream_(stream), clock_(clock), still_wanted_(std::move(still_wanted)), bytes_out_(bytes_out),
+        bytes_bypassing_(bytes_bypassing) {}
 
   void push(OutgoingFrame frame);
   // So that the peer hears from us; nothing when frames wait to be sent anyway.
@@ -58,7 +55,6 @@ class FrameWriter {
   net::ByteStream& stream_;
   Clock& clock_;
   const StillWanted still_wanted_;
-  const std::atomic<std::uint16_t>* const oldest_version_;
   Counter& bytes_out_;
   Counter& bytes_bypassing_;
   SystemRng rng_;  // as for the keys of TLS itself

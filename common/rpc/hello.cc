@@ -1,15 +1,20 @@
 #include "common/rpc/hello.h"
 
+#include <fmt/format.h>
+
+#include "common/reasons.h"
 #include "common/rpc/frame.h"
 #include "common/rpc/status.h"
 
 namespace gabion::rpc {
 namespace {
 
-// version u16, oldest u16, node u32, cluster 16 bytes; then, unless the program is older, priority u8. A later version may say
-// more behind it.
+// version u16, oldest u16, node u32, cluster 16 bytes, which suffice to reject a version; then priority u8. A later version may
+// say more behind it.
 constexpr std::size_t kHelloBytes = 24;
 constexpr FrameLimits kGreetingLimits{.meta = 8 * KiB, .payload = 0};
+
+Error other_release(std::string message) { return {Errc::invalid, std::move(message), {.reason = std::string(kOtherRelease)}}; }
 
 task<Result<void>> send(net::ByteStream& stream, FrameKind kind, std::string meta) {
   FrameHead head;
@@ -26,15 +31,22 @@ task<Result<Hello>> receive(net::ByteStream& stream) {
     CO_TRY(const bool complete, decoder.commit(n));
     if (!complete) continue;
     const Frame frame = decoder.take();
-    if (frame.head.kind == FrameKind::refusal) co_return decode_error(frame.meta);
+    if (frame.head.kind == FrameKind::refusal) {
+      const Error refusal = decode_error(frame.meta);  // it has no room for a reason
+      co_return refusal.code == Errc::invalid ? other_release(refusal.message) : refusal;
+    }
     if (frame.head.kind != FrameKind::hello) co_return Error(Errc::invalid, "the peer sent no handshake");
     co_return decode_hello(frame.meta);
   }
 }
 
-std::string versions(std::uint16_t oldest, std::uint16_t newest) {
-  return oldest == newest ? std::to_string(newest) : std::to_string(oldest) + " to " + std::to_string(newest);
+std::string versions_of(const Hello& hello) {
+  const std::string node = hello.identity.is_stranger() ? "the joining node" : to_string(hello.identity.node);
+  return hello.oldest == hello.version ? fmt::format("{} speaks version {}", node, hello.version)
+                                       : fmt::format("{} speaks versions {} to {}", node, hello.oldest, hello.version);
 }
+
+std::string_view first_release_with(std::uint16_t version) { return version == kOldestProtocolVersion ? "0.6.0" : "0.7.0"; }
 
 Hello hello_of(Identity self) {
   Hello mine;
@@ -46,9 +58,10 @@ Hello hello_of(Identity self) {
 Result<void> check_version(const Hello& theirs, Identity self) {
   const Hello mine = hello_of(self);
   if (theirs.oldest <= mine.version && mine.oldest <= theirs.version) return {};
-  return Error(Errc::invalid, "the peer speaks versions " + versions(theirs.oldest, theirs.version) +
-                                  " of the protocol between nodes, this node " + versions(mine.oldest, mine.version) +
-                                  ": upgrade the older program");
+  const std::string release =
+      theirs.version < mine.oldest ? fmt::format(" to release {} or later", first_release_with(mine.oldest)) : "";
+  return other_release(fmt::format("the protocols differ, as {} and {}: upgrade the older program{}", versions_of(theirs),
+                                   versions_of(mine), release));
 }
 
 Result<Peer> check_caller(const Hello& hello, Identity self, Identity certified) {

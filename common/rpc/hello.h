@@ -20,8 +20,8 @@ namespace gabion::rpc {
 
 // Versions of the protocol that this program speaks: 3 plus the feature level (metadata/level.h). Once a cluster has a level, its
 // nodes reject programs that would apply the same command of the metadata differently: see Identity::oldest_version.
-inline constexpr std::uint16_t kProtocolVersion = 8;
-inline constexpr std::uint16_t kOldestProtocolVersion = 3;
+inline constexpr std::uint16_t kProtocolVersion = 9;
+inline constexpr std::uint16_t kOldestProtocolVersion = 8;
 
 // Who a node is. Without a cluster: a stranger, who wants to join one.
 struct Identity {
@@ -36,13 +36,13 @@ struct Hello {
   std::uint16_t version = kProtocolVersion;
   std::uint16_t oldest = kOldestProtocolVersion;
   Identity identity;
-  Priority priority = Priority::interactive;  // of what the connection is for; older programs do not say
+  Priority priority = Priority::interactive;  // of what the connection is for
 };
 std::string encode_hello(const Hello& hello);
 Result<Hello> decode_hello(std::string_view meta);
 
 // The side that connects, to the node `wanted` (0: any). A stranger takes any cluster: it has checked the authority. denied:
-// it is another cluster or node, or refuses us.
+// it is another cluster or node, or refuses us. invalid, with the reason kOtherRelease: the two have no version in common.
 task<Result<void>> greet(net::ByteStream& stream, Identity self, NodeId wanted, Priority priority = Priority::interactive);
 
 // The side that was connected to, by a peer whose certificate says `certified` (a stranger without one). A peer that would be

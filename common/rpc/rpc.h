@@ -32,7 +32,7 @@ enum class Method : std::uint16_t {
   raft_message = 64, raft_ping = 65, snapshot_open = 66, snapshot_read = 67,
   // the cluster's control
   heartbeat = 96, join = 97, admin = 98, run_mark = 99, pinned = 100, known_state = 101, relayed_heartbeat = 102,
-  // It has no handler: the rejection shows that the call has arrived, also in earlier releases.
+  // It has no handler: the rejection shows that the call has arrived.
   probe = 103,
 };
 

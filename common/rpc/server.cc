@@ -48,7 +48,7 @@ class Place {
 struct RpcServer::Thread {
   Thread(Executor executor, Clock& clock, const ServerOptions& options, RpcMetrics& metrics)
       : sweeper(clock, options.tick),
-        host{executor, clock, sweeper, options.limits, metrics, options.self.oldest_version},
+        host{executor, clock, sweeper, options.limits, metrics},
         stranger_host{std::move(executor), clock, sweeper, stranger_limits(options.limits), metrics},
         tls(*options.tls) {}
 

@@ -4,8 +4,6 @@
 
 #include <algorithm>
 
-#include "metadata/level.h"
-
 namespace gabion::metadata::cluster {
 namespace {
 
@@ -24,9 +22,6 @@ const MaintenanceWindow* find_window(const ClusterState& state, NodeId node) {
 }
 
 Result<void> begin_window(ClusterState& state, std::uint64_t version, NodeId node, std::uint64_t seconds, WallMicros now_us) {
-  if (state.level() < kLevelNodeReturn) {
-    return Error(Errc::denied, "maintenance needs every node to be upgraded; then run: gabion admin upgrade finish");
-  }
   const NodeInfo* const info = find_node(state, node);
   if (info == nullptr) return Error(Errc::not_found, fmt::format("there is no node {}", to_string(node)));
   if (info->out()) return Error(Errc::denied, fmt::format("{} is already marked out", to_string(node)));
@@ -46,12 +41,12 @@ void end_window(ClusterState& state, NodeId node) {
 
 void await_node(ClusterState& state, NodeId node) {
   const auto number = static_cast<std::uint32_t>(node);
-  if (state.level() < kLevelNodeReturn || std::ranges::count(state.narrowing().drain_nodes(), number) != 0) return;
+  if (std::ranges::count(state.narrowing().drain_nodes(), number) != 0) return;
   state.add_awaited_nodes(number);
 }
 
 void await_drive(ClusterState& state, const DriveId& drive) {
-  if (state.level() < kLevelNodeReturn || std::ranges::count(state.narrowing().drain_drives(), drive.raw()) != 0) return;
+  if (std::ranges::count(state.narrowing().drain_drives(), drive.raw()) != 0) return;
   state.add_awaited_drives(std::string(drive.raw()));
 }
 

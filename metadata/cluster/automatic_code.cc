@@ -88,7 +88,7 @@ erasure::Profile widened_code(const ClusterState& state, const Facts& facts) {
 
 erasure::Profile code_for_rule(const ClusterState& state, const Facts& facts) {
   const erasure::Profile present = profile_of(state);
-  if (!state.automatic_class() || state.has_narrowing() || are_codes_held(state)) return present;
+  if (!state.automatic_class() || state.has_narrowing() || state.codes_held()) return present;
   const DriveFilter stays = [&](const DriveInfo& drive) {
     const NodeInfo* const node = find_node(state, NodeId{drive.node()});
     return node != nullptr && !node->draining() && !drive.draining() && !drive.replaced() && !drive.metadata_only();

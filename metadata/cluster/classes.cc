@@ -10,7 +10,6 @@
 #include "metadata/cluster/automatic_code.h"
 #include "metadata/cluster/ring_change.h"
 #include "metadata/cluster/survival.h"
-#include "metadata/level.h"
 #include "metadata/tiers.h"
 
 namespace gabion::metadata::cluster {
@@ -70,7 +69,7 @@ Result<Change> with_classes(const ClusterState& before, ClusterState state, std:
   TRY(Change change, with_ring(before, std::move(state), std::move(summary), facts, FollowClass::wider_only, Rebuild::tables));
   const bool is_new = profile_of(change.state) != profile_of(before) || classes_of(change.state) != classes_of(before);
   const bool needs_epoch = change.state.ring_epoch() == before.ring_epoch() && is_new;
-  if (needs_epoch && before.level() >= kLevelBoundRows) TRY_OK(renew_ring(change.state));
+  if (needs_epoch) TRY_OK(renew_ring(change.state));
   return change;
 }
 
@@ -135,9 +134,6 @@ Result<Change> set_standard(ClusterState state, std::optional<erasure::Profile> 
 }
 
 Result<Change> set_rule(ClusterState state, std::optional<ring::Height> rule, const Facts& facts) {
-  if (state.level() < kLevelSurvival) {
-    return Error(Errc::denied, "setting the rule needs every node to be upgraded; then run: gabion admin upgrade finish");
-  }
   TRY_OK(check_not_narrowing(state));
   const ClusterState before = state;
   state.clear_codes_held();
@@ -164,9 +160,6 @@ Result<bool> adapt_standard(ClusterState& state, const Facts& facts) {
 
 Result<void> set_tier(ClusterState& state, Tier tier) {
   const std::string name = tier.storage_class();
-  if (state.level() < kLevelTiers) {
-    return Error(Errc::denied, "a remote class needs a finished upgrade: run `gabion admin upgrade finish`");
-  }
   if (name == kStandardClass || name == kReducedClass) return Error(Errc::invalid, name + " cannot be a remote class");
   TRY_OK(check_name(name));
   for (const StorageClass& local : state.classes()) TRY_OK(check_order(local.name(), name));

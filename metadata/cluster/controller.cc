@@ -15,7 +15,6 @@
 #include "metadata/cluster/jobs.h"
 #include "metadata/cluster/narrowing.h"
 #include "metadata/cluster/weights.h"
-#include "metadata/level.h"
 
 namespace gabion::metadata::cluster {
 namespace {
@@ -65,9 +64,7 @@ bool add_copy_checks(const ClusterState& state, Job& job, const std::vector<Node
   job.set_failed_blocks(job.failed_blocks() + problems.size() - repaired.size());
   for (const std::string& problem : problems) {
     LOG(warn, "scrub", "a copy of the metadata was damaged or not checked", field("job", job.id()), field("problem", problem));
-    if (state.level() >= kLevelIndexedScrub && job.metadata_problems_size() < kMetadataProblemsMax) {
-      job.add_metadata_problems(problem);
-    }
+    if (job.metadata_problems_size() < kMetadataProblemsMax) job.add_metadata_problems(problem);
   }
   return true;
 }
@@ -163,12 +160,8 @@ task<Result<void>> Controller::look() {
   Context ctx;
   ctx.deadline = options_.clock->now() + kCommitPatience;
   const TimePoint asked = options_.clock->now();
-  std::optional<Revisions> revisions;
-  if (state_.state.level() >= kLevelHints) {
-    const auto read = co_await options_.metadata->revisions(ctx);
-    if (!read && read.error().code != Errc::invalid) co_return read.error();
-    if (read) revisions = *read;
-  }
+  const auto revisions = co_await options_.metadata->revisions(ctx);
+  if (!revisions && revisions.error().code != Errc::invalid) co_return revisions.error();
   if (!revisions || revisions->cluster_state != state_.version) {
     CO_TRY(state_, co_await options_.metadata->cluster_state(ctx));
   }

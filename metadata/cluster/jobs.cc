@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "metadata/level.h"
 
 namespace gabion::metadata::cluster {
 namespace {
@@ -89,8 +88,7 @@ std::uint64_t start_job(ClusterState& state, JobKind kind, const std::string& re
   job.set_kind(kind);
   job.set_state(JOB_RUNNING);
   job.set_reason(reason);
-  job.set_by_partition((kind == JOB_REBALANCE && state.level() >= kLevelBlockIndex) ||
-                       (kind == JOB_SCRUB && state.level() >= kLevelIndexedScrub));
+  job.set_by_partition(kind == JOB_REBALANCE || kind == JOB_SCRUB);
   job.set_started_us(facts.now_us);
   if (rests(state, job)) job.set_paused_us(facts.now_us);
   if (kind == JOB_SCRUB) state.set_scrubbed_us(facts.now_us);
@@ -101,7 +99,7 @@ std::uint64_t start_job(ClusterState& state, JobKind kind, const std::string& re
 }
 
 bool may_start_protecting(const ClusterState& state, WallMicros now_us) {
-  if (state.level() < kLevelBoundRows || state.has_narrowing()) return false;
+  if (state.has_narrowing()) return false;
   bool held_back = false;
   for (const Job& job : state.jobs()) {  // oldest first
     if (job.kind() == JOB_REBALANCE) held_back = false;

@@ -8,7 +8,6 @@
 #include "metadata/cluster/narrowing.h"
 #include "metadata/cluster/ring_change.h"
 #include "metadata/cluster/weights.h"
-#include "metadata/level.h"
 
 namespace gabion::metadata::cluster {
 namespace {
@@ -36,7 +35,7 @@ Result<DriveInfo*> need_drive(ClusterState& state, const DriveId& drive) {
 // A cluster gets more levels as its nodes restart with them, one at a time. They count once the last node has them.
 Result<void> check_domain(const ClusterState& state, const NodeInfo& node) {
   const NodeInfo* const known = find_node(state, id_of(node));
-  const bool deepens = known != nullptr && node.domain_size() > known->domain_size() && state.level() >= kLevelSurvival;
+  const bool deepens = known != nullptr && node.domain_size() > known->domain_size();
   const auto is_other = [&](const NodeInfo& other) { return other.id() != node.id(); };
   const auto is_alike = [&](const NodeInfo& other) { return other.domain_size() == node.domain_size(); };
   const auto other = std::ranges::find_if(state.nodes(), is_other);
@@ -51,9 +50,6 @@ Result<void> append_drives(ClusterState& state, NodeId node, std::vector<DriveIn
     if (!id || !(drive.weight() > 0)) return Error(Errc::invalid, "a drive has an id and a weight");
     if (editable_drive(state, *id) != nullptr) {
       return Error(Errc::already_exists, fmt::format("drive {} is part of the cluster already", id->to_hex()));
-    }
-    if (drive.metadata_only() && state.level() < kLevelHardDisks) {
-      return Error(Errc::denied, "metadata.drives needs every node to be upgraded; then run: gabion admin upgrade finish");
     }
     if (drive.metadata_only()) drive.set_weight(0);
     drive.set_node(static_cast<std::uint32_t>(node));

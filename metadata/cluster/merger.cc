@@ -42,7 +42,7 @@ task<Result<bool>> Merger::advance(Metadata::VersionedClusterState current, Plac
 
 // In the order of the keys, so that a group which has ended leaves the table before it would be asked.
 task<Result<bool>> Merger::reconcile(Metadata::VersionedClusterState current, PlacementFacts facts) {
-  for (int place = 0; current.state.level() >= kLevelMerges && place < current.state.ranges_size(); ++place) {
+  for (int place = 0; place < current.state.ranges_size(); ++place) {
     const GroupId group = current.state.ranges(place).group();
     if (!facts.groups.contains(group)) co_return false;
     Command check;

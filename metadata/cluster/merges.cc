@@ -45,7 +45,6 @@ void remove_absorbed(ClusterState& state, GroupId group) {
 }  // namespace
 
 bool date_ranges(ClusterState& state, WallMicros now) {
-  if (state.level() < kLevelMerges) return false;
   bool changed = false;
   for (RangeInfo& range : *state.mutable_ranges()) {
     if (range.since_us() != 0 && range.since_us() <= now + kDatedAheadMaxUs) continue;
@@ -57,7 +56,7 @@ bool date_ranges(ClusterState& state, WallMicros now) {
 
 std::vector<PendingMerge> merge_candidates(const ClusterState& state, const PlacementFacts& facts, WallMicros now) {
   const RangePolicy policy = policy_in_force(state);
-  if (state.level() < kLevelMerges || !policy.automatic() || state.has_merge() || !state.splits().empty()) return {};
+  if (!policy.automatic() || state.has_merge() || !state.splits().empty()) return {};
   // A merge would make these jobs start their scans again. A scrub may run all the time.
   if (std::ranges::any_of(state.jobs(), [](const Job& job) { return active(job) && job.kind() != JOB_SCRUB; })) return {};
   std::vector<PendingMerge> candidates;

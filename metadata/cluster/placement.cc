@@ -11,7 +11,6 @@
 #include "metadata/cluster/members.h"
 #include "metadata/cluster/range_policy.h"
 #include "metadata/cluster/splits.h"
-#include "metadata/level.h"
 
 namespace gabion::metadata::cluster {
 namespace {
@@ -287,14 +286,10 @@ PlacementFacts placement_facts(const std::vector<NodeStatus>& nodes) {
 }
 
 std::vector<std::string> plan_ranges(ClusterState& state, const PlacementFacts& facts) {
-  if (state.level() < kLevelPlacement) return {};
   return RangePlanner(state, facts).plan();
 }
 
 Result<void> begin_move(ClusterState& state, const PlacementFacts& facts, const ReplicaMove& move) {
-  if (state.level() < kLevelPlacement) {
-    return Error(Errc::denied, "moving a replica needs every node to be upgraded; then run: gabion admin upgrade finish");
-  }
   if (move.group == kRootGroup) {
     return Error(Errc::denied, "group 0 chooses its own voters; to take it off a node, drain that node");
   }

@@ -5,7 +5,6 @@
 #include <cstdint>
 
 #include "metadata/cluster/members.h"
-#include "metadata/level.h"
 #include "metadata/records.pb.h"
 
 namespace gabion::metadata::cluster {
@@ -31,9 +30,7 @@ inline std::size_t metadata_nodes(const ClusterState& state) {
 // The same, as it applies now: a split gains nothing with fewer than three nodes, and it is background work.
 inline RangePolicy policy_in_force(const ClusterState& state) {
   RangePolicy policy = range_policy(state);
-  if (state.level() < kLevelPlacement || metadata_nodes(state) < kVotersWanted || state.background().paused()) {
-    policy.set_automatic(false);
-  }
+  if (metadata_nodes(state) < kVotersWanted || state.background().paused()) policy.set_automatic(false);
   return policy;
 }
 

@@ -20,7 +20,6 @@ const GroupReport* root_group_in(const Heartbeat& heartbeat) {
 
 Duration reported_span(std::uint64_t millis) { return std::chrono::milliseconds(std::min<std::uint64_t>(millis, UINT32_MAX)); }
 
-// Earlier releases run no checks.
 bool owes_check(const Heartbeat& heartbeat, std::uint64_t id) {
   return id != 0 && heartbeat.has_copy_check() && (heartbeat.copy_check().job() != id || !heartbeat.copy_check().finished());
 }

@@ -11,7 +11,6 @@
 #include "metadata/cluster/jobs.h"
 #include "metadata/cluster/narrowing.h"
 #include "metadata/cluster/survival.h"
-#include "metadata/level.h"
 #include "ring/goals.h"
 
 namespace gabion::metadata::cluster {
@@ -83,7 +82,6 @@ ring::Goals goals_for(const ClusterState& before, const ClusterState& state, con
 ring::Widths widths_for(const ClusterState& state, const ring::Ring& old, unsigned widest, const Facts& facts, Rebuild rebuild) {
   if (widest == 0) return {};
   ring::Widths widths{widest};
-  if (state.level() < kLevelRingWidths) return widths;
   const auto add = [&](unsigned width) {
     if (width > widest || !widths.insert(width).second) return;
     if (!tables_fit(widths, std::max(kPartitionBits, old.partition_bits()))) widths.erase(width);
@@ -99,7 +97,6 @@ ring::Widths widths_for(const ClusterState& state, const ring::Ring& old, unsign
 Result<unsigned> partition_bits_for(const ClusterState& state, const ring::Ring& old, const ring::Widths& widths,
                                     const Facts& facts) {
   unsigned bits = old.width() == 0 ? kPartitionBits : old.partition_bits();
-  if (state.level() < kLevelRingGrowth) return bits;
   const std::size_t places = count_in_use(state) * kPlacesPerDrive, width = profile_of(state).total();
   const auto is_too_coarse = [&] { return (width << bits) < places || (1u << bits) < facts.partitions; };
   while (bits < kGrownPartitionBitsMax && is_too_coarse() && tables_fit(widths, bits + 1)) ++bits;
@@ -189,8 +186,7 @@ Result<void> check_partitions(const ClusterState& state, std::uint32_t partition
     return Error(Errc::invalid, fmt::format("the number of partitions must be a power of two from {}, which the ring has, to {}",
                                             now.partitions(), most));
   }
-  if (partitions == now.partitions() || state.level() >= kLevelRingGrowth) return {};
-  return Error(Errc::denied, "more partitions need every node to be upgraded; then run: gabion admin upgrade finish");
+  return {};
 }
 
 Result<std::vector<ring::Drive>> ring_drives(const ClusterState& state) {

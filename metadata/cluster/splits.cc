@@ -6,7 +6,6 @@
 
 #include "common/bytes.h"
 #include "common/check.h"
-#include "metadata/level.h"
 
 namespace gabion::metadata::cluster {
 
@@ -106,7 +105,7 @@ Result<PendingSplit> begin_split(ClusterState& state, std::string at) {
     return Error(Errc::denied, fmt::format("the cluster already has the maximum of {} groups", kGroupsMax));
   }
   TRY_OK(check_room_for_child(state, range.group));
-  if (state.last_group() == 0 && state.level() >= kLevelLinks) state.mutable_tracking();  // nothing is shared yet
+  if (state.last_group() == 0) state.mutable_tracking();  // nothing is shared yet
   state.set_last_group(state.last_group() + 1);
   PendingSplit& split = *state.add_splits();
   split.set_parent(range.group);
@@ -123,7 +122,7 @@ bool finish_split(ClusterState& state, GroupId child) {
   RangeInfo& range = *state.add_ranges();
   range.set_start(split->at());
   range.set_group(child);
-  if (state.level() >= kLevelDisks) range.set_parent(split->parent());
+  range.set_parent(split->parent());
   if (const RangeInfo* const parent = find_range(state, split->parent())) *range.mutable_members() = parent->members();
   std::sort(state.mutable_ranges()->begin(), state.mutable_ranges()->end(),
             [](const RangeInfo& a, const RangeInfo& b) { return a.start() < b.start(); });

@@ -12,7 +12,6 @@
 #include "common/text.h"
 #include "metadata/cluster/layout.h"
 #include "metadata/cluster/members.h"
-#include "metadata/level.h"
 
 namespace gabion::metadata::cluster {
 namespace {
@@ -84,18 +83,8 @@ void store_rule(ClusterState& state, std::optional<ring::Height> rule) {
   if (rule) state.set_survives(counted_from_other_end(state, *rule));
 }
 
-bool are_codes_held(const ClusterState& state) { return state.level() < kLevelSurvival || state.codes_held(); }
-
-void hold_codes(ClusterState& state) {
-  if (state.level() >= kLevelSurvival) return;
-  const std::vector<std::size_t> nodes = drives_by_domain(state, ring::kNodeHeight);
-  const bool fails_a_node =
-      nodes.size() >= kDomainsForQuorum && !can_survive(nodes, {state.data_shards(), state.parity_shards()});
-  state.set_codes_held(fails_a_node || rule_of(state) >= ring::kDomainHeight);
-}
-
 ring::Height rule_for_codes(const ClusterState& state) {
-  return are_codes_held(state) ? std::min(rule_of(state), ring::kNodeHeight) : rule_of(state);
+  return state.codes_held() ? std::min(rule_of(state), ring::kNodeHeight) : rule_of(state);
 }
 
 std::vector<std::string> path_of(const ClusterState& state, const NodeInfo& node) {
@@ -173,7 +162,7 @@ std::string Levels::noun(ring::Height height) const {
 }
 
 Levels levels_of(const ClusterState& state) {
-  Levels out{rule_of(state), !state.has_survives(), are_codes_held(state)};
+  Levels out{rule_of(state), !state.has_survives(), state.codes_held()};
   for (int level = common_levels(state); level-- > 0;) out.words.push_back(level_word(state, level));
   return out;
 }

@@ -20,11 +20,7 @@ inline constexpr std::size_t kDomainsForQuorum = 3;
 
 ring::Height rule_of(const ClusterState& state);
 void store_rule(ClusterState& state, std::optional<ring::Height> rule);  // none: it follows the layout
-// An upgrade re-encodes nothing by itself. So the codes of an earlier release stay until an operator sets a class or the rule.
-bool are_codes_held(const ClusterState& state);
-// For the end of the upgrade to kLevelSurvival.
-void hold_codes(ClusterState& state);
-// What re-encoding aims for by itself: the rule, or at most a node while the codes are held.
+// What re-encoding aims for by itself: the rule, or at most a node while ClusterState.codes_held is set.
 ring::Height rule_for_codes(const ClusterState& state);
 
 // The node's domains, widest first, and the node itself. Levels count only once every node has them.

@@ -7,7 +7,6 @@
 #include "common/bytes.h"
 #include "common/text.h"
 #include "metadata/cluster/ring_change.h"
-#include "metadata/level.h"
 
 namespace gabion::metadata::cluster {
 namespace {
@@ -44,7 +43,7 @@ std::string follow_sizes(ClusterState& state, const Facts& facts, Resize resize)
 }
 
 Result<bool> follow_growth(ClusterState& state, const Facts& facts) {
-  if (state.level() < kLevelRingWidths || !state.previous_rings().empty() || state.has_narrowing()) return false;
+  if (!state.previous_rings().empty() || state.has_narrowing()) return false;
   const auto has_grown = [&](const DriveInfo& drive) { return due_weight(drive, facts, Resize::growth).has_value(); };
   // A rebalance cannot end while a drive is down.
   const auto is_awaited = [&](const DriveInfo& drive) {
@@ -59,9 +58,6 @@ Result<bool> follow_growth(ClusterState& state, const Facts& facts) {
 }
 
 Result<Change> set_weight(ClusterState state, const DriveId& id, std::uint64_t bytes, const Facts& facts) {
-  if (state.level() < kLevelRingWidths) {
-    return Error(Errc::denied, "setting a weight needs every node to be upgraded; then run: gabion admin upgrade finish");
-  }
   const ClusterState before = state;
   auto& drives = *state.mutable_drives();
   const auto drive = std::find_if(drives.begin(), drives.end(), [&](const DriveInfo& each) { return each.id() == id.raw(); });

@@ -171,7 +171,7 @@ task<Result<CommandResult>> LocalGroup::commit(Context ctx, Command command) {
   command.set_time_us(command.time_us() + back);
   if (believed < now + back) command.set_believed_us(std::max<WallMicros>(believed, 1));
   writes_.note(command);
-  command.mutable_origin();  // see apply::Step
+  command.mutable_origin();  // release 0.6.0 applies a command without one differently
   auto proposed = co_await raft().propose(ctx, command.SerializeAsString(), purpose_of(command));
   if (!proposed && is_drive_full(proposed.error())) {
     CO_CHECK(co_await options_.avoid_full_drives());

@@ -196,8 +196,6 @@ task<Result<std::vector<Bucket>>> ClusterMetadata::buckets(Context ctx) {
   std::vector<Bucket> all;
   for (std::string after;;) {
     CO_TRY(BucketPage page, co_await bucket_page(ctx, after, kBucketsPerPage));
-    // A leader of release 0.1.0, which may have taken over since the last page, sends all buckets.
-    if (!page.buckets.empty() && page.buckets.front().name() <= after) all.clear();
     std::move(page.buckets.begin(), page.buckets.end(), std::back_inserter(all));
     if (!page.more) co_return all;
     if (all.empty() || all.back().name() <= after) co_return Error(Errc::corrupt, "a page of buckets does not advance");

@@ -1,7 +1,6 @@
 // DirectoryCache keeps the records of buckets on a node that does not lead group 0. Its reads are linearizable: a cached record
 // is returned only after a check with the leader that began after the call did. All calls that are waiting share one check, which
-// also brings the records that have changed. While checks fail, as they do with a leader of release 0.1.0, every call reads from
-// the leader itself.
+// also brings the records that have changed. While checks fail, every call reads from the leader itself.
 // Background calls share no check, because they may run on threads of low priority, which no request must wait for.
 // Thread-safe. The clock must outlive it. `root` is group 0, the same in every call.
 #pragma once

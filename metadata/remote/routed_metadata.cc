@@ -8,7 +8,6 @@
 #include "metadata/block_index.pb.h"
 #include "metadata/cluster/splits.h"
 #include "metadata/deduplicated.h"
-#include "metadata/level.h"
 #include "metadata/remote/routed_asking.h"
 #include "metadata/tiering.pb.h"
 #include "metadata/tree.pb.h"
@@ -137,8 +136,6 @@ task<Result<std::vector<GroupId>>> RoutedMetadata::groups_of(Context ctx, std::v
   if (!now) co_return now.error();
   const Result<Table>& known = (*now)->table;
   if (!known) co_return known.error();
-  // A split at level 0 leaves no record of the parent, so readers of journals must follow every group.
-  if ((*now)->versioned.state.level() < kLevelHints) co_return known->groups();
   std::set<GroupId> found;
   const cluster::OwnedRange* const last = &known->ranges().back();
   for (const BucketId bucket : buckets) {
@@ -230,7 +227,7 @@ task<Result<ExpiredPage>> RoutedMetadata::expired(Context ctx, GroupId group_id,
 
 task<Result<std::shared_ptr<const RoutedMetadata::Current>>> RoutedMetadata::current(Context ctx) {
   auto known = current_.load();
-  if (known != nullptr && known->versioned.state.level() >= kLevelHints) {
+  if (known != nullptr) {
     const auto now = co_await revisions(ctx);
     if (!now && now.error().code != Errc::invalid) co_return now.error();
     if (now && now->cluster_state == known->versioned.version) co_return known;

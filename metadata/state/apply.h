@@ -18,9 +18,7 @@ struct Step {
   WallMicros time_us = 0;   // of the proposer
   WallMicros lock_time_us = 0;  // by which locks end: earlier while the leader does not believe that time
   ManifestId made = 0;      // the id of the manifest that it makes, if any
-  // Every command enters the log with one, be it empty. nullptr: it did before ids of versions were hidden and events ordered by
-  // time, and must make what it made then: clients, and the commands behind it, know those ids.
-  const Origin* origin = nullptr;
+  const Origin* origin = &Origin::default_instance();
 };
 
 // --- Commands ---
@@ -86,8 +84,6 @@ void begin_trimming(Transaction& tx);
 
 // The bucket has this one from now on, which its record tells once that is written. Empty `content`: none of the kind any more.
 void put_document(Transaction& tx, const Step& step, Bucket& bucket, DocumentKind kind, std::string content);
-// The buckets of a state from before they were listed by their owners.
-Result<void> list_owners(Transaction& tx);
 // The bucket is deleted, and they with it.
 void erase_documents(Transaction& tx, const Bucket& bucket);
 // The record of a bucket by its number; nullopt when there is none.
@@ -291,8 +287,6 @@ Result<std::vector<std::string>> find_expired_usage(Transaction& tx, const Step&
 void retire_usage(Transaction& tx, const Step& step, BucketId bucket, std::vector<std::string> expired);
 // This group was split off from another at a row key.
 Result<void> leave_past_to_parent(Transaction& tx, std::string_view at);
-// Counts a state from before there was usage. What is stored counts from when it was stored.
-Result<void> count_everything(Transaction& tx);
 
 std::string etag_of(const Version& version);
 

@@ -1,8 +1,8 @@
 #include <algorithm>
 
-#include "metadata/level.h"
 #include "metadata/state/apply.h"
 #include "metadata/state/counts.h"
+#include "metadata/state/replay_levels.h"
 #include "metadata/state/tree_rows.h"
 #include "ring/ring.h"
 
@@ -146,22 +146,6 @@ Result<CommandResult> create_bucket(Transaction& tx, const Step& step, CreateBuc
   ++tx.totals().buckets;
   *result.mutable_bucket() = std::move(bucket);
   return result;
-}
-
-Result<void> list_owners(Transaction& tx) {
-  std::vector<std::string> owned;
-  TRY(const auto rows, tx.scan(Table::other, keys::all_buckets()));
-  for (; rows->valid(); rows->next()) {
-    Bucket bucket;
-    if (!bucket.ParseFromArray(rows->value().data(), static_cast<int>(rows->value().size()))) {
-      return Error(Errc::corrupt, "the record of a bucket is damaged");
-    }
-    owned.push_back(keys::owned_bucket(bucket.owner(), bucket.name()));
-  }
-  TRY_OK(rows->status());
-  for (std::string& row : owned) tx.put(Table::other, std::move(row), {});
-  tx.totals().lists_owners = true;
-  return {};
 }
 
 Result<CommandResult> delete_bucket(Transaction& tx, const Step& step, DeleteBucket& command) {

@@ -1,7 +1,7 @@
 // Blocks that are stored once for all objects of a tenant that have them: see KeepBlock in records.proto. Three kinds of rows:
 // which manifest has the block of a fingerprint, what is kept for writes that go on, and what each domain has and saves.
-#include "metadata/level.h"
 #include "metadata/state/apply.h"
+#include "metadata/state/replay_levels.h"
 #include "metadata/state/tiering.h"
 
 namespace gabion::metadata::apply {

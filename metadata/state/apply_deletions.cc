@@ -1,8 +1,8 @@
 // Deletions: of a key, which leaves a delete marker where the bucket keeps versions, and of one version for good.
 // Source: https://docs.aws.amazon.com/AmazonS3/latest/userguide/DeletingObjectVersions.html
 #include "metadata/erased_deletion.h"
-#include "metadata/level.h"
 #include "metadata/state/apply.h"
+#include "metadata/state/replay_levels.h"
 #include "metadata/state/tree.h"
 
 namespace gabion::metadata::apply {
@@ -86,7 +86,7 @@ Result<Refusal> remove_from_disk(Transaction& tx, const Step& step, const Delete
     TRY(auto refusal, tree.check_names(found.walk, command.key()));
     if (refusal) return refusal;
   }
-  if (!command.purges() && (step.origin == nullptr || step.origin->cause() != CAUSE_EXPIRATION)) tree.release_kept_folders();
+  if (!command.purges() && step.origin->cause() != CAUSE_EXPIRATION) tree.release_kept_folders();
   TRY_OK(tree.delete_version(found.walk, command.key(), found, next));
   return Refusal();
 }

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "metadata/level.h"
 #include "metadata/state/keys.h"
+#include "metadata/state/replay_levels.h"
 #include "metadata/state/tree.h"
 
 namespace gabion::metadata::apply {

@@ -2,10 +2,10 @@
 #include <map>
 
 #include "common/bytes.h"
-#include "metadata/level.h"
 #include "metadata/state/apply.h"
 #include "metadata/state/block_index.h"
 #include "metadata/state/journal_bounds.h"
+#include "metadata/state/replay_levels.h"
 #include "metadata/state/sharing.h"
 #include "metadata/state/version_log.h"
 

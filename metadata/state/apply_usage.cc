@@ -160,30 +160,4 @@ Result<void> leave_past_to_parent(Transaction& tx, std::string_view at) {
   return {};
 }
 
-Result<void> count_everything(Transaction& tx) {
-  std::map<std::string, StoredUsage> usage;
-  TRY(const auto objects, tx.scan(Table::objects, {}));
-  for (; objects->valid(); objects->next()) {
-    Version version;
-    if (!version.ParseFromArray(objects->value().data(), static_cast<int>(objects->value().size()))) {
-      return Error(Errc::corrupt, "the record of an object is damaged");
-    }
-    add(usage[keys::usage(load_be64(objects->key().data()), version.writer())], version, stored(version));
-  }
-  TRY_OK(objects->status());
-  TRY(const auto uploads, tx.scan(Table::other, keys::all_uploads()));
-  for (; uploads->valid(); uploads->next()) {
-    TRY(auto upload, decode_upload(uploads->value()));
-    TRY(const WholeUpload whole, load_parts(tx, std::move(upload)));
-    const Version& attributes = whole.stored.upload.attributes();
-    for (const Part& part : whole.parts) {
-      add(usage[keys::usage(load_be64(uploads->key().data() + 1), attributes.writer())], attributes, stored(part));
-    }
-  }
-  TRY_OK(uploads->status());
-  for (const auto& [row, counted] : usage) tx.put(Table::other, row, encode_usage(counted));
-  tx.totals().counts_usage = true;
-  return {};
-}
-
 }  // namespace gabion::metadata::apply

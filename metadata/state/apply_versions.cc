@@ -1,8 +1,8 @@
 // Versions of an object: whether a bucket keeps them, what may change about one that exists, and what a lock forbids.
 // Source: https://docs.aws.amazon.com/AmazonS3/latest/userguide/object-lock.html
-#include "metadata/level.h"
 #include "metadata/state/apply.h"
 #include "metadata/state/expiry.h"
+#include "metadata/state/replay_levels.h"
 #include "metadata/state/tiering.h"
 #include "metadata/state/tree.h"
 

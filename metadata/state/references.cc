@@ -81,7 +81,7 @@ Result<void> remove_manifest(Transaction& tx, const Step& step, ManifestId id) {
   for (const Block& block : made.blocks()) live.insert(block.id());
   TRY_OK(doom_blocks(tx, step, id, manifest, live));
   TRY_OK(leave_domain(tx, id, manifest));
-  if (step.origin != nullptr && tx.slices_dropped() + manifest.slices_size() > kSlicesAtOnce) {
+  if (tx.slices_dropped() + manifest.slices_size() > kSlicesAtOnce) {
     set_slices_aside(tx, step, id, manifest.slices());
     return {};
   }

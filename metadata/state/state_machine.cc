@@ -122,15 +122,6 @@ bool may_split(std::string_view command) {
 Result<std::unique_ptr<StateMachine>> StateMachine::load(KvStore& store) {
   std::unique_ptr<StateMachine> machine(new StateMachine(store));
   TRY_OK(machine->tx_.load());
-  if (!machine->tx_.totals().counts_usage) {
-    TRY_OK(apply::count_everything(machine->tx_));
-    TRY_OK(machine->tx_.finish());
-  }
-  if (!machine->tx_.totals().lists_owners) {
-    machine->tx_.begin();
-    TRY_OK(apply::list_owners(machine->tx_));
-    TRY_OK(machine->tx_.finish());
-  }
   return machine;
 }
 
@@ -154,7 +145,7 @@ Result<std::string> StateMachine::apply(std::uint64_t index, std::string_view co
   step.index = index + tx_.skipped();
   step.time_us = step.lock_time_us = command_.time_us();
   step.made = manifest_id(range()->group, step.index);
-  if (command_.has_origin()) step.origin = &command_.origin();
+  step.origin = &command_.origin();
   tx_.begin();
   if (command_.believed_us() != 0 && tx_.totals().level >= kLevelRights) {
     step.lock_time_us = std::min(step.time_us, command_.believed_us());

@@ -87,12 +87,10 @@ JournalEntry journal_entry(Transaction& tx, const Step& step, const std::string&
   entry.set_etag(version.etag());
   entry.set_etag_parts(version.etag_parts());
   if (!version.version_id().empty()) entry.set_version_id(version.version_id());
-  if (step.origin != nullptr) {
-    tx.totals().order = std::max(tx.totals().order + 1, step.time_us);
-    entry.set_order(tx.totals().order);
-    if (!version.storage_class().empty()) entry.set_storage_class(version.storage_class());
-    if (step.origin->ByteSizeLong() != 0) *entry.mutable_origin() = *step.origin;
-  }
+  tx.totals().order = std::max(tx.totals().order + 1, step.time_us);
+  entry.set_order(tx.totals().order);
+  if (!version.storage_class().empty()) entry.set_storage_class(version.storage_class());
+  if (step.origin->ByteSizeLong() != 0) *entry.mutable_origin() = *step.origin;
   return entry;
 }
 
@@ -150,7 +148,6 @@ Result<void> add_version(Transaction& tx, const Step& step, BucketId bucket, con
   } else {
     version.set_sequence(++tx.totals().sequence);
     if (before.versioning != VERSIONING_ENABLED) version.clear_version_id();
-    else if (step.origin == nullptr) version.set_version_id(encode_sequence(version.sequence()));
     else version.set_version_id(keys::version_id(version.sequence()));
   }
   set_times(step, before.imported, before.current ? &*before.current : nullptr, version);
@@ -185,7 +182,7 @@ void write_version(Transaction& tx, BucketId bucket, const std::string& key, con
 }
 
 void note_change(Transaction& tx, const Step& step, BucketId bucket, const std::string& key, const Version& version) {
-  if (step.origin == nullptr || step.origin->cause() == CAUSE_PLAIN) return;
+  if (step.origin->cause() == CAUSE_PLAIN) return;
   ++tx.totals().sequence;
   journal(tx, step, bucket, key, JOURNAL_CHANGE, version);
 }

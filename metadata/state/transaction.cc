@@ -11,13 +11,12 @@ namespace gabion::metadata {
 namespace {
 
 constexpr std::uint64_t kVersion = 8;
-constexpr std::uint64_t kVersionAtLevel0 = 7;
-constexpr std::uint64_t kVersionWithoutUsage = 5;
-constexpr std::uint64_t kVersionWithoutOwners = 6;
+constexpr std::uint64_t kVersionAtLevel0 = 7;  // without the level
 constexpr std::size_t kNumbers = 15;
-constexpr std::size_t kNumbersOfVersion[kVersion + 1] = {0, 8, 10, 11, 12, 13, 13, 14, kNumbers};
 constexpr std::size_t kNumbersOffset = 8 + 16;
 constexpr std::string_view kPastAllRows = "\xff";  // no bucket id and no kind of row begins with this byte
+
+std::size_t numbers_of_version(std::uint64_t version) { return version == kVersion ? kNumbers : kNumbers - 1; }
 
 std::shared_ptr<const GroupRange> range_of(const OwnRange& own) {
   return std::make_shared<const GroupRange>(GroupRange{own.group(), own.from(), own.to(), own.verdict() == OwnRange::FROZEN});
@@ -33,26 +32,25 @@ Error level_too_new(std::uint64_t level) {
 std::string encode_totals(const Totals& totals) {
   std::string row;
   const auto append = [&row](std::uint64_t value) { row.append(reinterpret_cast<const char*>(&value), sizeof value); };
-  const std::uint64_t version = !totals.counts_usage   ? kVersionWithoutUsage
-                                : !totals.lists_owners ? kVersionWithoutOwners
-                                : totals.level == 0    ? kVersionAtLevel0
-                                                       : kVersion;
+  const std::uint64_t version = totals.level == 0 ? kVersionAtLevel0 : kVersion;
   append(version);
   row.append(totals.cluster.raw());
   const std::uint64_t numbers[kNumbers] = {totals.index, totals.sequence, totals.buckets, totals.objects, totals.repairs,
                                            totals.doomed, totals.uploads, totals.completed, totals.remembered,
                                            totals.ring_epoch, totals.entry, totals.entry_end, totals.oldest_ring,
                                            totals.order, totals.level};
-  for (std::size_t i = 0; i < kNumbersOfVersion[version]; ++i) append(numbers[i]);
+  for (std::size_t i = 0; i < numbers_of_version(version); ++i) append(numbers[i]);
   return row;
 }
 
 Result<Totals> decode_totals(std::string_view row) {
   if (row.size() < 8) return Error(Errc::corrupt, "the totals of the metadata state are damaged");
   const auto version = load_le<std::uint64_t>(row.data());
-  if (version == 0 || version > kVersion) return Error(Errc::invalid, "the metadata state was written by a newer version");
-  const std::size_t numbers = kNumbersOfVersion[version];
-  if (row.size() != kNumbersOffset + numbers * 8) return Error(Errc::corrupt, "the totals of the metadata state are damaged");
+  if (version > kVersion) return Error(Errc::invalid, "the metadata state was written by a newer version");
+  const std::size_t numbers = numbers_of_version(version);
+  if (version < kVersionAtLevel0 || row.size() != kNumbersOffset + numbers * 8) {
+    return Error(Errc::corrupt, "the totals of the metadata state are damaged");
+  }
   Totals totals;
   totals.cluster = *ClusterId::from_raw(row.substr(8, 16));
   std::uint64_t* const fields[kNumbers] = {&totals.index, &totals.sequence, &totals.buckets, &totals.objects,
@@ -61,9 +59,6 @@ Result<Totals> decode_totals(std::string_view row) {
                                            &totals.oldest_ring, &totals.order, &totals.level};
   for (std::size_t i = 0; i < numbers; ++i) *fields[i] = load_le<std::uint64_t>(row.data() + kNumbersOffset + i * 8);
   if (totals.level > kNewestLevel) return level_too_new(totals.level);
-  totals.counts_usage = version > kVersionWithoutUsage;
-  totals.lists_owners = version > kVersionWithoutOwners;
-  if (version < 4) totals.entry_end = totals.index;  // the best that can be told
   return totals;
 }
 

@@ -10,12 +10,12 @@
 
 #include "common/check.h"
 #include "common/ids.h"
-#include "metadata/level.h"
 #include "metadata/state/empty_spans.h"
 #include "metadata/state/group_range.h"
 #include "metadata/state/keys.h"
 #include "metadata/state/kv_store.h"
 #include "metadata/state/recent_changes.h"
+#include "metadata/state/replay_levels.h"
 
 namespace gabion::metadata {
 
@@ -37,8 +37,6 @@ struct Totals {
   std::uint64_t oldest_ring = 0;  // blocks placed by earlier ones are not taken any more; 0: none has been dropped
   std::uint64_t order = 0;        // of the last journal entry: see there
   std::uint64_t level = 0;        // the group's feature level
-  bool counts_usage = true;       // false: the state is from before there was usage
-  bool lists_owners = true;       // false: it is from before buckets were listed by who owns them
 };
 std::string encode_totals(const Totals& totals);
 Result<Totals> decode_totals(std::string_view row);

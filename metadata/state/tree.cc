@@ -5,11 +5,11 @@
 
 #include "common/bytes.h"
 #include "common/crypto/digest.h"
-#include "metadata/level.h"
 #include "metadata/move_deletion.h"
 #include "metadata/state/counts.h"
 #include "metadata/state/expiry.h"
 #include "metadata/state/keys.h"
+#include "metadata/state/replay_levels.h"
 
 namespace gabion::metadata::apply {
 

@@ -3,9 +3,9 @@
 #include <vector>
 
 #include "common/bytes.h"
-#include "metadata/level.h"
 #include "metadata/state/counts.h"
 #include "metadata/state/keys.h"
+#include "metadata/state/replay_levels.h"
 #include "metadata/state/tree.h"
 
 namespace gabion::metadata::apply {

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <string_view>
 
-#include "metadata/level.h"
 #include "metadata/state/apply_imported.h"
 #include "metadata/state/keys.h"
+#include "metadata/state/replay_levels.h"
 #include "metadata/state/tree.h"
 
 namespace gabion::metadata::apply {

@@ -4,10 +4,10 @@
 #include <algorithm>
 
 #include "common/bytes.h"
-#include "metadata/level.h"
 #include "metadata/same_bytes.h"
 #include "metadata/state/apply_imported.h"
 #include "metadata/state/keys.h"
+#include "metadata/state/replay_levels.h"
 #include "metadata/state/tree.h"
 
 namespace gabion::metadata::apply {

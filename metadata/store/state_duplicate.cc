@@ -12,8 +12,9 @@ constexpr Duration kReaderPoll = std::chrono::milliseconds(10);
 
 }  // namespace
 
+// Until a group is migrated, its release can still be started again, and might leave erased keys in a duplicate.
 bool StateHost::wants_duplicate() const {
-  return level_ >= kLevelDuplicates && storage_.duplicate() != nullptr && options_.has_one_drive();
+  return level_ >= kOldestServedLevel && storage_.duplicate() != nullptr && options_.has_one_drive();
 }
 
 bool StateHost::is_duplicate_due() const {

@@ -38,9 +38,6 @@ struct StoredView {
   std::vector<ring::Ring> rings;  // the current one, then older ones by which blocks may still be placed
   bool repairs_known = false;     // false: more repairs may be pending than those in `repairs`
   std::vector<PendingRepair> repairs;
-  bool may_reencode = false;     // the feature level allows re-encoding into a safer class
-  bool may_add_tables = false;   // and a table of the ring for each code
-  bool may_follow_rule = false;  // and codes that follow the rule
   metadata::cluster::Levels levels;
   erasure::Profile best_code;   // for this layout
   bool automatic_code = false;  // STANDARD follows the cluster

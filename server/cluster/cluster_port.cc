@@ -9,7 +9,7 @@
 
 namespace gabion::serve {
 
-static_assert(rpc::kProtocolVersion == rpc::kOldestProtocolVersion + metadata::kNewestLevel);
+static_assert(rpc::kProtocolVersion == rpc::kOldestProtocolVersion + metadata::kNewestLevel - metadata::kOldestServedLevel);
 
 void Gatekeeper::set_nodes(const metadata::ClusterState& state) {
   std::set<NodeId> nodes;
@@ -104,8 +104,7 @@ Result<void> ClusterPort::replace(net::NodeCredentials credentials) {
 }
 
 void ClusterPort::set_peers(const metadata::ClusterState& state) {
-  const auto oldest = static_cast<std::uint16_t>(rpc::kOldestProtocolVersion + std::min(state.level(), metadata::kNewestLevel));
-  if (oldest > oldest_version_) oldest_version_ = oldest;
+  if (state.level() >= metadata::kNewestLevel) oldest_version_ = rpc::kProtocolVersion;
   rpc::PeerTable* const peers = table();
   if (peers == nullptr) return;
   gatekeeper_.set_nodes(state);

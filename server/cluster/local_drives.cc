@@ -125,7 +125,6 @@ LocalDrives::Engine LocalDrives::open_engine(LocalDrive& drive) {
   options.name = metadata::cluster::drive_name(node_, drive.open.path);
   options.watched = &drive.files;
   options.calls = &drive.calls;
-  options.may_punch = [this] { return may_punch_.load(); };
   options.open_segments = descriptor_budget(config_).open_segments;
   options.orders_reads = config_.drives.size() >= kOrderedDrivesMin;
   options.patient_readers = drive.patient->executor();

@@ -96,7 +96,6 @@ class LocalDrives {
 
   // For the names of the drives. Before engines are opened.
   void set_node(NodeId node) { node_ = node; }
-  void allow_holes() { may_punch_ = true; }
   // For compaction. Before start(); it outlives stop().
   void set_pace(gateway::data::Pace& pace) { pace_ = &pace; }
   // Logs a notice for each device that holds several drives.
@@ -145,7 +144,6 @@ class LocalDrives {
   Clock& clock_;
   MetricsRegistry& registry_;
   NodeId node_{};
-  std::atomic<bool> may_punch_{false};
   gateway::data::Pace* pace_ = nullptr;
   chunkserver::RocksShared index_shared_;
   std::vector<std::unique_ptr<LocalDrive>> drives_;

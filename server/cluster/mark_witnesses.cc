@@ -30,10 +30,9 @@ task<void> MarkWitnesses::ask(NodeId node) {
     Context ctx;
     ctx.deadline = clock_.now() + kAnswerTime;
     const auto reply = co_await channel->call(ctx, rpc::Method::run_mark, {}, {});
-    // Release 0.2.0 does not know the method, and has seen no mark.
-    if (!reply && reply.error().code != Errc::invalid) continue;
+    if (!reply) continue;
     gateway::data::WitnessedMark seen;
-    hear(node, reply && seen.ParseFromString(reply->header) ? seen.written() : 0);
+    hear(node, seen.ParseFromString(reply->header) ? seen.written() : 0);
     co_return;
   }
 }

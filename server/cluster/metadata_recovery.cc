@@ -13,11 +13,11 @@
 #include "common/text.h"
 #include "metadata/cluster/edit_state.h"
 #include "metadata/cluster/layout.h"
+#include "metadata/cluster/level_change.h"
 #include "metadata/cluster/members.h"
 #include "metadata/cluster/merges.h"
 #include "metadata/cluster/ranges.h"
 #include "metadata/cluster/splits.h"
-#include "metadata/cluster/survival.h"
 #include "metadata/level.h"
 #include "metadata/lineage.h"
 #include "metadata/raft/last_member.h"
@@ -411,8 +411,7 @@ class MetadataRecovery {
     // The node may have heard of a change from the leader that its own log lacks.
     if (membership_.version() > current.version) current.state = membership_.state();
     fence_nodes(current.state, lost_);
-    metadata::cluster::hold_codes(current.state);
-    current.state.set_level(metadata::kNewestLevel);
+    metadata::cluster::announce_level(current.state, metadata::kNewestLevel);
     current.state.set_recovered_us(std::max(clock_.wall(), current.state.recovered_us() + 1));
     *set.mutable_set_cluster_state()->mutable_state() = std::move(current.state);
     set.mutable_set_cluster_state()->set_expected_version(current.version);

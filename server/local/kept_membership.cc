@@ -23,7 +23,6 @@ std::vector<NodeId> KeptMembership::other_nodes() const {
 }
 
 bool KeptMembership::follow(const metadata::Metadata::VersionedClusterState& current) {
-  raise_level(current.state.level());
   if (current.version <= record_.version()) return false;
   known_state_.set(current);
   const auto was_removed = [&](const std::string& path) {

@@ -4,7 +4,6 @@
 #pragma once
 
 #include "common/periodic.h"
-#include "metadata/level.h"
 #include "server/cluster/known_state.h"
 #include "server/cluster/membership.h"
 
@@ -20,8 +19,6 @@ class KeptMembership final : public Periodic {
   const Membership& record() const { return record_; }
   std::vector<NodeId> other_nodes() const;
   KnownState& known_state() { return known_state_; }
-  metadata::Level level() const { return level_; }  // the cluster's feature level, as far as this node knows. Thread-safe
-  void raise_level(metadata::Level level) { level_ = std::max(level_.load(), level); }
 
   // False if the state is not newer.
   bool follow(const metadata::Metadata::VersionedClusterState& current);
@@ -36,7 +33,6 @@ class KeptMembership final : public Periodic {
   const Disks disks_;
   Membership record_;
   KnownState known_state_;
-  std::atomic<metadata::Level> level_{0};
   bool is_changed_ = false;
 };
 

@@ -58,11 +58,6 @@ Result<void> format_dedicated_drives(NodeBase& node, std::vector<OpenDrive> empt
         field("drive", info.path()));
   }
   if (empty.empty()) return {};
-  if (state.level() < metadata::kLevelHardDisks) {
-    // No refusal: after a crash this level can be out of date, and only a start renews it.
-    LOG(error, "serve", "metadata.drives is not used yet: restart this node once `gabion admin upgrade finish` has run");
-    return {};
-  }
   if (empty.size() == 1 && std::ranges::none_of(node.drives.all(), is_dedicated))
     return Error(Errc::invalid, kTooFewMetadataDrives);
   for (const OpenDrive& drive : empty) TRY_OK(check_as_lasting(drive.path, node.drives.devices()));

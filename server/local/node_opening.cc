@@ -7,6 +7,8 @@
 
 #include "common/log.h"
 #include "metadata/cluster/layout.h"
+#include "metadata/cluster/level_change.h"
+#include "metadata/level.h"
 #include "server/cluster/cluster_setup.h"
 #include "server/cluster/fence_watch.h"
 #include "server/cluster/member_search.h"
@@ -26,6 +28,7 @@ namespace {
 
 constexpr Duration kWaitInterval = std::chrono::seconds(5);  // between two log lines while there is no leader
 constexpr Duration kQuorumAttempt = std::chrono::seconds(3);
+constexpr Duration kRetryPause = std::chrono::milliseconds(500);
 constexpr Duration kProbeTimeout = std::chrono::seconds(2);
 
 bool is_chunkserver(const Config& config) { return describe_node(config).chunkserver(); }
@@ -98,7 +101,7 @@ Result<metadata::ClusterState> NodeOpening::meet_cluster() {
   TRY(auto current, wait_for_cluster());
   TRY_OK(with_quorum([this](Context ctx) { return node_.marks->check_metadata(ctx, node_.cluster_metadata()); },
                      "check the metadata"));
-  TRY(current, wait_for_cluster());
+  TRY(current, migrate_metadata());
   TRY_OK(block_on(node_.executor(), announce_recovery(node_.cluster_metadata(), current.state, node_.membership.record())));
   TRY_OK(check_class(current.state));
   TRY_OK(tell_description(current.state));
@@ -106,7 +109,6 @@ Result<metadata::ClusterState> NodeOpening::meet_cluster() {
   TRY_OK(open_drives(current.state));
   TRY(current, wait_for_cluster());
   TRY_OK(node_.layout->apply(current.state));
-  node_.membership.raise_level(current.state.level());
   return std::move(current.state);
 }
 
@@ -224,15 +226,39 @@ Result<metadata::Metadata::VersionedClusterState> NodeOpening::wait_for_cluster(
     }
     if (current.error().code != Errc::unavailable && current.error().code != Errc::deadline) return current.error();
     renew_own_certificate(node_);  // the clock may have been set since
-    const std::string why = why_no_quorum(node_);
+    const std::string why = why_no_quorum(node_, "the metadata");
     waiting_(why);
     if (node_.clock.now() >= next_log) {
       if (was_removed(node_)) return node_removed();
       LOG(warn, "serve", "waiting for the cluster metadata", field("reason", current.error().message), field("state", why));
       next_log = node_.clock.now() + kWaitInterval;
     }
-    block_on(node_.executor(), node_.clock.sleep(std::chrono::milliseconds(500)));
+    block_on(node_.executor(), node_.clock.sleep(kRetryPause));
   }
+}
+
+// Every node that starts does this, so it does not matter which of them are up, or where another one was interrupted.
+Result<metadata::Metadata::VersionedClusterState> NodeOpening::migrate_metadata() {
+  TRY(auto current, wait_for_cluster());
+  if (current.state.level() >= metadata::kOldestServedLevel) return current;
+  LOG(warn, "serve", "migrating the metadata; afterwards only release 0.6.0 or later can open it",
+      field("from_level", current.state.level()), field("to_level", metadata::kOldestServedLevel));
+  for (TimePoint next_log = node_.clock.now(); current.state.level() < metadata::kOldestServedLevel;) {
+    const auto migrated = block_on(node_.executor(), metadata::cluster::migrate(node_.cluster_metadata(), Context{}));
+    if (!migrated) {
+      if (!is_transient(migrated.error().code)) return migrated.error().within("cannot migrate the metadata");
+      const std::string why = why_no_quorum(node_, "every metadata group, to migrate it");
+      waiting_(why);
+      if (node_.clock.now() >= next_log) {
+        LOG(warn, "serve", "waiting to migrate the metadata", field("reason", migrated.error().message), field("state", why));
+        next_log = node_.clock.now() + kWaitInterval;
+      }
+      block_on(node_.executor(), node_.clock.sleep(kRetryPause));
+    }
+    TRY(current, wait_for_cluster());
+  }
+  LOG(info, "serve", "the metadata is migrated", field("level", current.state.level()));
+  return current;
 }
 
 Result<void> NodeOpening::check_class(const metadata::ClusterState& state) const {
@@ -270,7 +296,6 @@ Result<void> NodeOpening::open_drives(const metadata::ClusterState& state) {
     const bool is_new = replacements.contains(id) || added.contains(id);
     return metadata::cluster::find_drive(state, id) == nullptr && is_chunkserver(node_.config) && !is_new;
   });
-  if (state.level() >= metadata::kLevelHardDisks) node_.drives.allow_holes();
   node_.drives.open_engines();
   node_.drives.log_shared_devices();
   node_.layout->serve_local_drives();

@@ -17,7 +17,8 @@ class NodeOpening {
   // Enrols the node, checks its drives, and opens its audit log and its replicas. Gives the key that signs the audit log.
   // `key_place`: as enrol() has it. `left_behind`: as in NodeMetadata::Options.
   Result<SecretKey> open_locally(const std::shared_ptr<MasterKeyPlace>& key_place, std::function<task<void>()> left_behind);
-  // Once the cluster port has all its handlers: founds the cluster or waits for it, and opens the drives' engines.
+  // Once the cluster port has all its handlers: founds the cluster or waits for it, migrates old metadata, and opens
+  // the drives' engines.
   Result<metadata::ClusterState> meet_cluster();
   // Once nothing can refuse the start any more: sets the first run mark.
   Result<void> begin_run();
@@ -36,6 +37,8 @@ class NodeOpening {
   Result<void> open_metadata(std::function<task<void>()> left_behind);
   Result<void> watch_for_fence();
   Result<void> listen();
+  // The state, once it has a level that this program serves.
+  Result<metadata::Metadata::VersionedClusterState> migrate_metadata();
   Result<void> check_class(const metadata::ClusterState& state) const;
   Result<void> tell_description(const metadata::ClusterState& state);
   Result<void> open_drives(const metadata::ClusterState& state);

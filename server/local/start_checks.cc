@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "common/calendar.h"
+#include "common/reasons.h"
 #include "common/text.h"
 #include "metadata/cluster/layout.h"
 #include "server/cluster/fence_watch.h"
@@ -95,7 +96,7 @@ Result<void> check_against_peers(NodeBase& node) {
   return !checked && checked.error().code == Errc::denied ? checked : Result<void>();
 }
 
-std::string why_no_quorum(NodeBase& node) {
+std::string why_no_quorum(NodeBase& node, std::string_view of) {
   std::vector<std::string> members;
   std::vector<task<Result<rpc::Reply>>> probes;
   for (const metadata::NodeInfo& peer : node.state().nodes()) {
@@ -103,20 +104,27 @@ std::string why_no_quorum(NodeBase& node) {
     members.push_back(fmt::format("{} at {}", to_string(NodeId{peer.id()}), peer.address()));
     probes.push_back(probe_node(node.port, NodeId{peer.id()}, node.clock.now() + kOnePeerAskedFor));
   }
-  std::string why = fmt::format("{} of cluster {} is starting and waits for a quorum of the metadata", to_string(node.self),
-                                node.cluster.to_hex());
+  std::string why =
+      fmt::format("{} of cluster {} is starting and waits for a quorum of {}", to_string(node.self), node.cluster.to_hex(), of);
   if (probes.empty()) return why;
   const auto replies = block_on(node.executor(), gather(std::move(probes)));
-  for (std::size_t i = 0; i < replies.size(); ++i) members[i] += replies[i] ? " answers" : " does not answer";
+  std::string advice = node.witnesses->advice();
+  for (std::size_t i = 0; i < replies.size(); ++i) {
+    const bool is_other_release = !replies[i] && replies[i].error().is(kOtherRelease);
+    members[i] += replies[i]         ? " answers"
+                  : is_other_release ? " runs a release that cannot run beside this one"
+                                     : " does not answer";
+    if (is_other_release) advice = "Install the same release on every node, and start them; see docs/operate/upgrade.md";
+  }
   if (node.clock.wall() + TimeJudge::kDay < node.state().scrubbed_us()) {
     why +=
         fmt::format(" (its clock says {}; if that is wrong, set it, and the node joins by itself)", iso_date(node.clock.wall()));
   }
-  const std::string put_back = node.witnesses->advice();
-  return fmt::format("{}: {}. {}", why, fmt::join(members, ", "),
-                     put_back.empty() ? "Start the nodes that are down. If their addresses have changed, restart the nodes "
-                                        "with --join and the new addresses"
-                                      : put_back);
+  if (advice.empty()) {
+    advice =
+        "Start the nodes that are down. If their addresses have changed, restart the nodes with --join and the new addresses";
+  }
+  return fmt::format("{}: {}. {}", why, fmt::join(members, ", "), advice);
 }
 
 bool was_removed(NodeBase& node) {

@@ -11,7 +11,7 @@ Result<void> check_absent_drives(NodeBase& node, const std::vector<OpenDrive>& u
 // invalid: this node runs already. denied: the other nodes' metadata has gone back, or this node was put back.
 Result<void> check_against_peers(NodeBase& node);
 // For the operator, with what the other members answer.
-std::string why_no_quorum(NodeBase& node);
+std::string why_no_quorum(NodeBase& node, std::string_view of);
 // As another node says.
 bool was_removed(NodeBase& node);
 

@@ -24,7 +24,7 @@ class NodeSettings final : public Periodic, public AdminPart {
     metadata::Metadata& metadata;
     Clock& clock;
     Rng& rng;
-    std::function<bool()> is_shared;  // other nodes can join, and the feature level allows it
+    std::function<bool()> is_shared;  // other nodes can join
     std::function<task<void>(RootCredentials)> set_root;
   };
   // Thread-safe.

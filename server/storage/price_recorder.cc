@@ -10,7 +10,7 @@ task<Result<void>> PriceRecorder::step(Context) {
   const WallMicros now = clock_.believed(), month_ends = beginning_of_next_month(now);
   if (month_ends == recorded_until_) co_return Result<void>();
   // A clock that is behind would replace the list of a past month.
-  if (clock_.behind() != 0 || !has_level_()) co_return skipped();
+  if (clock_.behind() != 0) co_return skipped();
   const auto recorded = co_await record_prices(books_, {.deadline = clock_.now() + std::chrono::seconds(5)}, prices_, now);
   if (recorded) {
     recorded_until_ = month_ends;

@@ -9,13 +9,11 @@ namespace gabion::serve {
 
 class PriceRecorder final : public Periodic {
  public:
-  PriceRecorder(const gateway::billing::Prices& prices, gateway::usage::Books& books, Clock& clock,
-                std::function<bool()> has_level)
+  PriceRecorder(const gateway::billing::Prices& prices, gateway::usage::Books& books, Clock& clock)
       : Periodic(clock, {"prices", "cannot record the price list", std::chrono::milliseconds(500)}),
         prices_(prices),
         books_(books),
-        clock_(clock),
-        has_level_(std::move(has_level)) {}
+        clock_(clock) {}
 
  private:
   task<Result<void>> step(Context) override;
@@ -23,7 +21,6 @@ class PriceRecorder final : public Periodic {
   const gateway::billing::Prices& prices_;
   gateway::usage::Books& books_;
   Clock& clock_;
-  const std::function<bool()> has_level_;
   WallMicros recorded_until_ = 0;
 };
 

@@ -5,6 +5,7 @@
 #include "common/log.h"
 #include "maintenance/repair/missing_shards.h"
 #include "metadata/cluster/layout.h"
+#include "metadata/level.h"
 #include "server/config/machine.h"
 #include "server/local/mark_keeper.h"
 #include "server/local/node_certificate.h"
@@ -71,7 +72,7 @@ Result<void> Storage::open_cluster_services(bool is_fresh, const SecretKey& audi
     co_await tenancy_->directory().set_root(given.access_key, given.secret_key);
     co_await key_copies_.keep_root(given.access_key, given.secret_key);
   };
-  const auto is_shared = [this] { return node_.port.connected() && level() >= metadata::kLevelSharedSettings; };
+  const auto is_shared = [this] { return node_.port.connected(); };
   settings_ = std::make_unique<NodeSettings>(
       NodeSettings::Needs{config(), secrets(), self(), is_fresh, metadata(), clock(), rng(), is_shared, set_root});
   open_rotation();
@@ -105,8 +106,7 @@ Result<void> Storage::open_data_path(const metadata::ClusterState& state) {
   });
   node_.drives.set_pace(blocks_->core().pace);
   maintenance_->attach(*blocks_);
-  tenancy_->open_ledger(*blocks_, node_.cluster, self(), [this] { return duties_->collects_here(); },
-                        [this] { return level() >= metadata::kLevelHosting; });
+  tenancy_->open_ledger(*blocks_, node_.cluster, self(), [this] { return duties_->collects_here(); });
   // A wrong master key must be found out now, not at the first read.
   auto key = block_on(node_.executor(), keys_->tenant_key(Context{}, kTenant));
   if (!key) return key.error().within("the master key is not the one this cluster was created with").as(Errc::invalid);
@@ -225,18 +225,16 @@ task<Result<void>> Storage::queue_missing_shards(ShardChecks::Search search) {
 }
 
 task<void> Storage::follow_state(metadata::Metadata::VersionedClusterState current) {
-  const bool is_newer = node_.membership.follow(current);
-  if (level() >= metadata::kLevelHardDisks) node_.drives.allow_holes();
-  if (!is_newer) co_return;
+  if (!node_.membership.follow(current)) co_return;
   join_service_->follow(current.state);
   tenancy_->share_limits(current.state);
 }
 
 // The next start goes by the level on the drives, and an upgrade may have been finished a moment ago.
 task<void> Storage::keep_last_level() {
-  if (level() == metadata::kNewestLevel) co_return;
+  if (node_.state().level() == metadata::kNewestLevel) co_return;
   auto current = co_await metadata().cluster_state({.deadline = clock().now() + kAskInterval});
-  if (!current || current->state.level() <= level()) co_return;
+  if (!current || current->state.level() <= node_.state().level()) co_return;
   co_await follow_state(*std::move(current));
   (void)co_await node_.membership.save();  // it logs its failures
 }

@@ -56,7 +56,6 @@ class Storage {
   const std::string& kept_alarm_settings() const { return node_.membership.record().alarm_settings(); }
   task<void> keep_alarm_settings(std::string copy);
   const OpaqueIds& version_ids() const { return version_ids_; }  // how clients see the ids of versions
-  metadata::Level level() const { return node_.membership.level(); }  // thread-safe
   NodeId self() const { return node_.self; }
   const ClusterId& cluster() const { return node_.cluster; }
   std::map<std::string, std::string> drive_paths() const;  // of those that are up, by id. Before the start

@@ -152,7 +152,6 @@ Result<void> Storage::open_administration(const SecretKey& audit_key) {
   admin_parts_.add(services_->make<RotationJobs>(*keys_, [this] { return rotation_->step_under_way(); }));
   const auto compact_here = [this](bool start) { return run_on(node_.executor(), compact(node_, start)); };
   admin_parts_.add(services_->make<CompactApi>(CompactApi::Needs{metadata(), self(), administration_->ask_node(), compact_here}));
-  const auto has_level = [this] { return level() >= metadata::kLevelNodeReturn; };
   const auto counted = [this] {
     gateway::data::NodeAlarms now;
     now.set_node(static_cast<std::uint32_t>(self()));
@@ -160,7 +159,7 @@ Result<void> Storage::open_administration(const SecretKey& audit_key) {
     now.set_foreign_rows(metadata::foreign_rows().value());
     return now;
   };
-  admin_parts_.add(alarms_.emplace(LastingAlarms::Needs{metadata(), node_.clock, admin_parts_, has_level, counted}));
+  admin_parts_.add(alarms_.emplace(LastingAlarms::Needs{metadata(), node_.clock, admin_parts_, counted}));
   node_.port.router().add({rpc::Method::admin}, *administration_);
   return {};
 }
@@ -171,9 +170,8 @@ void Storage::add_admin_services() {
   services_->add(Phase::leading, node_.executor(), *alarms_);
   services_->add(Phase::leading, node_.moving.executor(), services_->make<HealthMetric>(cluster_control(), clock(), registry()));
   if (const auto& prices = administration_->usage().prices()) {
-    const auto has_level = [this] { return level() >= metadata::kLevelPeople; };
     services_->add(Phase::moving, node_.executor(),
-                  services_->make<PriceRecorder>(*prices, tenancy_->bookkeeper().books(), clock(), has_level));
+                  services_->make<PriceRecorder>(*prices, tenancy_->bookkeeper().books(), clock()));
   }
 }
 

@@ -26,6 +26,14 @@ BANNED = {
     r"(Error\(|\{)([\w.()]*[eE]rror[()]*)\.code, .*\2\.message\b": ("Error::within(), which keeps the cause", ("client/sync/", "tests/")),
     r"catch \(\.\.\.\)": ("letting it escape to spawn()", ("common/async.cc", "server/", "tools/", "tests/")),
 }
+# Outside these, the code knows only the two levels of metadata/level.h.
+REPLAY = ("metadata/state/", "metadata/cluster/level_change.cc", "tests/")
+
+
+def old_level_pattern(root):
+    names = re.findall(r"constexpr Level (\w+)", (root / "metadata/state/replay_levels.h").read_text())
+    by_number = [r"\bLevel k(?!OldestServedLevel)\w+ = \d", r"level\(\) [<>=!]=? \d", r"(Served|Newest)Level - \d"]
+    return "|".join([rf"\b({'|'.join(names)})\b", *by_number])
 
 
 def problems(path, text):
@@ -47,6 +55,7 @@ def problems(path, text):
 
 
 def main(root):
+    BANNED[old_level_pattern(root)] = ("kOldestServedLevel or kNewestLevel, as a node serves at no other level", REPLAY)
     bad = []
     for folder in FOLDERS:
         for file in sorted((root / folder).rglob("*")):

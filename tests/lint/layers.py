@@ -76,7 +76,7 @@ LAYERS = {
                              "metadata/remote/rpc.pb.h"],
     "metadata/local": BASE + ["metadata", "metadata/raft", "metadata/state", "metadata/store"],
     "metadata/cluster": RPC + ["ring/ring.h", "ring/goals.h", "ring/tolerance.h", "erasure/codec.h",
-                               "metadata", "metadata/raft/raft.h"],
+                               "metadata", "metadata/raft/raft.h", "metadata/state/replay_levels.h"],
     "metadata/remote": RPC + ["metadata", "metadata/cluster", "metadata/raft/raft.h"],
     "gateway/http": NET,
     "gateway/audit": CURL,

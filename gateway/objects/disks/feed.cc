@@ -179,16 +179,20 @@ std::optional<RestorePoint> find_restore_point(const Call& call, const std::stri
   return point;
 }
 
+// The code tells a client what to do: take the disk's state after kListAgain, upload what differs after kForeignCursor, and
+// otherwise wait.
 Failure explain_refusal(const Call& call, const std::string& cursor, const Failure& refused) {
   if (refused.code == &kForeignCursor && restore_of(call).rehearsal()) return kRehearsalDisk;
   const auto point = refused.code == &kForeignCursor ? find_restore_point(call, cursor, {}) : std::nullopt;
   if (!point) return refused;
   const std::string restored = fmt::format("The disk was restored as of {}", iso_date(point->time));
   if (point->later == RestorePoint::Later::left_out) {
-    return {kChangesLeftOut, restored + ", and this computer has later changes that must not come back."};
+    return {kChangesLeftOut, restored +
+                                 ", and this computer has later changes that must not come back. Use gabion-sync 0.6.0 or "
+                                 "later, which sets them aside, or sync the disk into a new, empty folder."};
   }
   if (point->later == RestorePoint::Later::lost || !point->complete) return refused;
-  return {kListAgain, restored + ". List it again."};
+  return {kListAgain, restored + ". List it again; gabion-sync 0.6.0 or later does that by itself."};
 }
 
 // maintenance/keys/destroyer.cc empties a disk as this author before it deletes it. A client must not copy those changes.

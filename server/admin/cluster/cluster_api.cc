@@ -238,7 +238,6 @@ task<Result<object>> scrub(ClusterControl& control, Context ctx, Call) {
 task<Result<object>> start_scrub(ClusterControl& control, Context ctx, Call call) {
   return start_job(control, ctx, std::move(call), JobKind::scrub);
 }
-// A route of its own, so that a leader of an older version refuses it instead of running an ordinary scrub.
 task<Result<object>> start_deep_scrub(ClusterControl& control, Context ctx, Call call) {
   CO_TRY(const std::uint64_t id, co_await control.start_deep_scrub(ctx));
   call.name = std::to_string(id);

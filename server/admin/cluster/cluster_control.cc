@@ -17,7 +17,6 @@
 #include "metadata/cluster/edit_state.h"
 #include "metadata/cluster/jobs.h"
 #include "metadata/deduplicated.h"
-#include "metadata/level.h"
 #include "metadata/tiers.h"
 #include "server/admin/health/class_users.h"
 #include "server/admin/cluster/class_views.h"
@@ -167,7 +166,7 @@ task<Result<ClusterView>> NodeClusterControl::view(Context ctx) {
   briefly.deadline = std::min(ctx.deadline, options_.clock->now() + kCountTimeOfOne);
   co_await leave_out_internal(*options_.metadata, briefly, all);
   const bool is_splitting = !state.state.splits().empty() || (options_.removing && !options_.removing(state.state).empty());
-  if ((is_splitting || state.state.has_merge()) && state.state.level() >= metadata::kLevelSwift) {
+  if (is_splitting || state.state.has_merge()) {
     if (const auto exact = co_await count_by_bucket(*options_.metadata, briefly)) all.objects = *exact;
   }
   if (led && leader() != self()) co_return Error(Errc::unavailable, "the leader has just changed; try again");
@@ -476,9 +475,6 @@ task<Result<boost::json::object>> NodeClusterControl::lost_objects(Context ctx, 
 task<Result<std::uint64_t>> NodeClusterControl::add_job(Context ctx, metadata::JobKind wanted, bool deep) {
   std::uint64_t job = 0;
   const auto start = [&](ClusterState& state) -> Result<void> {
-    if (deep && state.level() < metadata::kLevelBoundRows) {
-      return Error(Errc::denied, "a deep scrub needs every node to be upgraded; then run: gabion admin upgrade finish");
-    }
     for (const metadata::Job& other : state.jobs()) {
       if (other.kind() != wanted || !cluster::active(other)) continue;
       return Error(Errc::conflict,

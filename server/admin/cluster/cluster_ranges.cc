@@ -103,9 +103,6 @@ RangePolicyView range_policy_view(const ClusterState& state) {
 }
 
 Result<void> change_range_policy(ClusterState& state, const RangePolicyView& wish) {
-  if (state.level() < metadata::kLevelPlacement) {
-    return Error(Errc::denied, "automatic ranges need every node to be upgraded; then run: gabion admin upgrade finish");
-  }
   metadata::RangePolicy& policy = *state.mutable_range_policy();
   policy.set_automatic(wish.automatic);
   if (wish.split_bytes != 0) policy.set_split_bytes(wish.split_bytes);

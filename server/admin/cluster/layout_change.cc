@@ -15,7 +15,6 @@
 #include "metadata/cluster/absences.h"
 #include "metadata/cluster/classes.h"
 #include "metadata/cluster/narrowing.h"
-#include "metadata/level.h"
 #include "metadata/cluster/ring_change.h"
 #include "metadata/cluster/weights.h"
 #include "metadata/tiers.h"
@@ -284,12 +283,10 @@ Result<void> check_metadata_stays(const ClusterState& state, const Change& chang
   }
   if (drive->metadata_only()) warnings.emplace_back("take the path out of metadata.drives and restart before you unmount it");
   if (copies >= cluster::metadata_copies_for(state, NodeId{drive->node()})) return {};
-  const std::string node = to_string(NodeId{drive->node()});
-  const std::string remedy = state.level() >= metadata::kLevelHardDisks
-                                 ? "wait until " + node + " has copied it, which needs drives that are up and have room"
-                                 : "restart " + node + " with all its drives to copy it";
-  std::string effect = fmt::format("{} holds a copy of the metadata, and {} of the drives that stay do: {}",
-                                   cluster::drive_name(*drive), copies, remedy);
+  std::string effect = fmt::format(
+      "{} holds a copy of the metadata, and {} of the drives that stay do: wait until {} has copied it, which needs drives that "
+      "are up and have room",
+      cluster::drive_name(*drive), copies, to_string(NodeId{drive->node()}));
   if (copies == 0) return Error(Errc::denied, std::move(effect));
   warnings.push_back(std::move(effect));
   return {};

@@ -9,7 +9,6 @@
 #include "metadata/cluster/classes.h"
 #include "metadata/cluster/copy_checks.h"
 #include "metadata/cluster/each_group.h"
-#include "metadata/level.h"
 #include "metadata/tiers.h"
 #include "server/admin/health/redundancy.h"
 
@@ -165,7 +164,8 @@ task<Result<void>> survey_scrub(metadata::RecordFollower& records, Context ctx, 
       ++reported;
     }
     sum.metadata_problems = job.metadata_problems;
-    const auto repaired = static_cast<std::size_t>(std::ranges::count_if(job.metadata_problems, metadata::cluster::is_repaired_copy));
+    const auto repaired =
+        static_cast<std::size_t>(std::ranges::count_if(job.metadata_problems, metadata::cluster::is_repaired_copy));
     const std::size_t named = job.metadata_problems.size() - repaired;
     const std::uint64_t explained = sum.bad_shards + sum.unread_shards + sum.lost_objects + sum.failed_listings + named;
     if (job.state == JobState::done && job.failed_blocks > explained) {
@@ -208,9 +208,6 @@ task<std::optional<CensusRecord>> survey_census(SurveySources sources, Context c
 
 task<Result<void>> survey_stored(SurveySources sources, Context ctx, const metadata::ClusterState& state, ClusterView& view) {
   StoredView& stored = view.stored;
-  stored.may_reencode = state.level() >= metadata::kLevelBoundRows;
-  stored.may_add_tables = state.level() >= metadata::kLevelRingWidths;
-  stored.may_follow_rule = state.level() >= metadata::kLevelSurvival;
   CO_CHECK(co_await survey_lost(sources.records, ctx, stored));
   CO_CHECK(co_await survey_scrub(sources.records, ctx, view));
   CO_CHECK(co_await survey_index(sources.records, ctx, view));

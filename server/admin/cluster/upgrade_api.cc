@@ -7,37 +7,14 @@
 
 #include "common/async.h"
 #include "common/log.h"
-#include "gateway/data/group_walk.h"
-#include "metadata/cluster/edit_state.h"
-#include "metadata/cluster/survival.h"
+#include "metadata/cluster/level_change.h"
 #include "server/admin/cluster/admin_json.h"
 #include "server/admin/json_texts.h"
 
 namespace gabion::serve {
 namespace {
 
-constexpr std::string_view kFirstRelease = "0.1.0";  // the only one that does not name itself
 constexpr Duration kSurveyTime = std::chrono::seconds(5);
-
-// A group that is split off during the walk is either found by it, or was cloned from a parent that already had the level.
-task<Result<void>> raise_level(metadata::Metadata& metadata, Context ctx, metadata::Level level) {
-  gateway::data::GroupWalk groups(metadata);
-  for (;;) {
-    CO_TRY(const auto group, co_await groups.next(ctx));
-    if (!group) break;
-    metadata::Command command;
-    command.set_group(*group);
-    command.mutable_raise_level()->set_level(level);
-    CO_CHECK(co_await metadata.commit(ctx, std::move(command)));
-  }
-  const auto announce = [level](metadata::ClusterState& state) -> Result<void> {
-    metadata::cluster::hold_codes(state);
-    state.set_level(std::max(state.level(), level));
-    return {};
-  };
-  CO_CHECK(co_await metadata::cluster::edit_state(metadata, ctx, announce));
-  co_return Result<void>();
-}
 
 }  // namespace
 
@@ -77,7 +54,7 @@ task<UpgradeApi::NodeProgram> UpgradeApi::program_of(Context ctx, NodeId node) {
     self = parsed.get_object();
   }
   out.up = true;
-  out.program = self.contains("program") ? text_or_none(self, "program") : std::string(kFirstRelease);
+  out.program = text_or_none(self, "program");
   if (const auto* level = self.if_contains("levelMax")) {
     boost::system::error_code code;
     out.level_max = level->to_number<metadata::Level>(code);
@@ -135,7 +112,7 @@ task<Result<boost::json::object>> UpgradeApi::finish(Context ctx, Survey survey)
   if (const std::string blocked = obstacle(survey); !blocked.empty()) {
     co_return Error(Errc::denied, "the upgrade cannot be finished: " + blocked);
   }
-  if (const auto raised = co_await raise_level(metadata_, ctx, metadata::kNewestLevel); !raised) {
+  if (const auto raised = co_await metadata::cluster::raise_level(metadata_, ctx, metadata::kNewestLevel); !raised) {
     co_return raised.error().within(
         "some metadata groups may have the new level already, so do not go back to the old "
         "program; run this command again");

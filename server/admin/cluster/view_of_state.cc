@@ -146,10 +146,9 @@ std::size_t copies_under_way(const ClusterState& state, const NodeReport& report
 }
 
 // The copies to make before a draining drive may be removed, or before a drive that stays is fully in service.
-// Nodes of earlier levels make them only when they start, so there is nothing to wait for.
 std::size_t pending_metadata_copies(const ClusterState& state, const metadata::DriveInfo& drive, const NodeReport* report) {
   const metadata::NodeInfo* const node = cluster::find_node(state, NodeId{drive.node()});
-  if (node == nullptr || node->out() || drive.out() || state.level() < metadata::kLevelHardDisks) return 0;
+  if (node == nullptr || node->out() || drive.out()) return 0;
   const std::size_t wanted = cluster::metadata_copies_for(state, NodeId{drive.node()});
   if (report == nullptr || report->drives.empty()) return node->metadata() && drive.draining() ? wanted : 0;
   if (!report->drives.front().holds_log) return 0;  // the node has no metadata
@@ -194,7 +193,7 @@ DriveView drive_view(const ClusterState& state, const metadata::DriveInfo& info,
   out.fixed_weight = info.fixed_weight();
   out.metadata_only = info.metadata_only();
   out.pending_metadata_copies = pending_metadata_copies(state, info, report);
-  // Earlier releases did not record a replacement. A later drive of the same name shows it.
+  // If no replacement is recorded, a later drive of the same name shows it.
   const auto newest = std::find_if(state.drives().rbegin(), state.drives().rend(), [&](const metadata::DriveInfo& d) {
     return cluster::drive_name(d) == cluster::drive_name(info);
   });

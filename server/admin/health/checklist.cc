@@ -63,16 +63,9 @@ auto nodes_by_finding(const ClusterSurvey& survey, Function finding_of) {
 }
 
 void add_nodes_without_setup(const ClusterSurvey& survey, doc::Check& check) {
-  std::vector<std::string> old, silent;
+  std::vector<std::string> silent;
   for (const SurveyedNode& node : survey.nodes) {
-    if (!node.setup) (node.lacks_route ? old : silent).push_back(to_string(node.id));
-  }
-  if (old.size() == 1) {
-    add_unchecked(check, "NODE_TOO_OLD", old[0] + " runs an older program, or is still starting",
-                  "upgrade it; see: gabion admin upgrade status");
-  } else if (!old.empty()) {
-    add_unchecked(check, "NODE_TOO_OLD", fmt::format("{} run an older program, or are still starting", fmt::join(old, ", ")),
-                  "upgrade them; see: gabion admin upgrade status");
+    if (!node.setup) silent.push_back(to_string(node.id));
   }
   if (silent.size() == 1) {
     add_unchecked(
@@ -290,8 +283,6 @@ std::string check_memory(const ClusterSurvey& survey, doc::Check& check) {
                 fmt::format("give it at least {}GiB, raise memory.total if that is set, and restart the node; or add nodes",
                             *node.setup->memory_needed_bytes / GiB + 1));
   }
-  const std::string old = nodes_with_setup(survey, [](const auto& setup) { return !setup.memory_bytes.has_value(); });
-  if (!old.empty()) add_unchecked(check, "NODE_TOO_OLD", "an older program runs on " + old, "upgrade it");
   add_nodes_without_setup(survey, check);
   return "every node has enough memory to cache its indexes";
 }
@@ -315,8 +306,6 @@ std::string check_mounts(const ClusterSurvey& survey, doc::Check& check) {
                 fmt::format("backup {} is in the memory or the container of {}, and will be lost with it", backup.name, nodes),
                 "add a backup on a disk, a volume or a remote, and remove this one");
   }
-  const std::string old = nodes_with_setup(survey, [](const auto& setup) { return !setup.could_create_cluster.has_value(); });
-  if (!old.empty()) add_unchecked(check, "NODE_TOO_OLD", "an older program runs on " + old, "upgrade it");
   add_nodes_without_setup(survey, check);
   return "no node would create a cluster on empty mount points";
 }

@@ -16,7 +16,6 @@ namespace gabion::serve {
 struct SurveyedNode {
   NodeId id{};
   std::optional<doc::NodeSetup> setup;
-  bool lacks_route = false;       // why there is no setup: the node answers, but does not know the request
   std::int64_t clock_offset = 0;  // microseconds by which its time is certainly ahead of the leader's; negative: behind
 };
 

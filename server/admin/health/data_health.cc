@@ -71,9 +71,7 @@ Problem underprotection(const ClusterView& view, std::string message) {
   Problem out{Health::warn, "DATA_UNDERPROTECTED", std::move(message), ""};
   const auto job =
       std::find_if(view.jobs.rbegin(), view.jobs.rend(), [](const JobView& j) { return j.kind == JobKind::reencode; });
-  if (!view.stored.may_reencode) {
-    out.action = "it is re-encoded after: gabion admin upgrade finish";
-  } else if (job != view.jobs.rend() && (job->state == JobState::running || job->state == JobState::paused)) {
+  if (job != view.jobs.rend() && (job->state == JobState::running || job->state == JobState::paused)) {
     out.action = fmt::format("wait for the re-encoding: gabion admin job watch J-{}", job->id);
     out.ends = Ends::by_itself;
   } else if (job != view.jobs.rend() && (job->state == JobState::cancelled || job->failed_blocks != 0)) {
@@ -125,8 +123,7 @@ void spread_problems(const ClusterView& view, std::vector<Problem>& out) {
     out.push_back({Health::warn, "DATA_POORLY_SPREAD",
                    fmt::format("{} as {} {}; spread well over these nodes, it {}", coding.storage_class, coding_text(coding),
                                tolerance_text(now, view.stored.levels), tolerance_text(best, view.stored.levels)),
-                   view.stored.may_add_tables ? "move it: gabion admin ring rebalance"
-                                              : "first: gabion admin upgrade finish; then: gabion admin ring rebalance"});
+                   "move it: gabion admin ring rebalance"});
   }
 }
 

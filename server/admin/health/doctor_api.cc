@@ -45,7 +45,6 @@ task<SurveyedNode> DoctorApi::survey_node(Context ctx, NodeId node) {
   const auto answered = co_await needs_.ask(ctx, node, std::move(request));
   const WallMicros received = std::max(sent, needs_.clock.wall());
   if (!answered) co_return out;
-  out.lacks_route = answered->status == 404;
   const auto body = answered_body(*answered);
   if (!body) co_return out;
   doc::NodeSetup setup;
@@ -64,8 +63,7 @@ task<Result<boost::json::object>> DoctorApi::ask_leader(Context ctx, NodeId lead
   request.body = R"({"forwarded":true})";
   CO_TRY(const AdminAnswer answered, co_await needs_.ask(ctx, leader, std::move(request)));
   if (answered.status != 404) co_return answered_body(answered);
-  co_return Error(Errc::unavailable,
-                  fmt::format("the leader {} runs an older program, or is still starting; upgrade it", to_string(leader)));
+  co_return Error(Errc::unavailable, fmt::format("the leader {} is still starting", to_string(leader)));
 }
 
 task<Result<boost::json::object>> DoctorApi::check_cluster(Context ctx) {

@@ -32,7 +32,7 @@ task<void> LastingAlarms::stop() {
 task<Result<void>> LastingAlarms::step(Context) {
   const NodeAlarms now = needs_.counted();
   const std::uint64_t audit = now.audit_lost() - recorded_.audit_lost(), rows = now.foreign_rows() - recorded_.foreign_rows();
-  if ((audit == 0 && rows == 0) || !needs_.has_level()) co_return Result<void>();
+  if (audit == 0 && rows == 0) co_return Result<void>();
   const Context ctx{.deadline = needs_.clock.now() + kAlarmRecordTime};
   const std::string key = fmt::format("{}{:010}", kAlarmRecords, now.node());
   CO_TRY(const auto stored, co_await records_.read<NodeAlarms>(ctx, key));
@@ -61,7 +61,6 @@ AdminResult LastingAlarms::answer(AdminCall call) {
 }
 
 task<Result<void>> LastingAlarms::report(Context ctx, ClusterView& view) {
-  if (!needs_.has_level()) co_return Result<void>();
   CO_TRY(const auto stored, co_await records_.read<NodeAlarms>(ctx, kAlarmRecords));
   for (NodeView& node : view.nodes) {
     const auto own = std::ranges::find(stored, node.id, [](const auto& each) { return NodeId{each.value.node()}; });
@@ -75,7 +74,6 @@ task<Result<void>> LastingAlarms::report(Context ctx, ClusterView& view) {
 task<Result<bool>> LastingAlarms::acknowledge(Context ctx, std::string code) {
   const bool is_audit = code == "AUDIT_LOST";
   if (!is_audit && code != "METADATA_MISMATCH") co_return false;
-  if (!needs_.has_level()) co_return Error(Errc::denied, "this needs a finished upgrade: gabion admin upgrade finish");
   CO_TRY(auto stored, co_await records_.read<NodeAlarms>(ctx, kAlarmRecords));
   bool any = false;
   for (auto& [key, revision, alarms] : stored) {

@@ -1,6 +1,5 @@
 // Makes AUDIT_LOST and METADATA_MISMATCH outlive a restart, and has the route that ends them. Each node adds what its counters
-// gain to a record of group 0. Below feature level 3, health shows the counters of the heartbeats. Thread-safe. What it is given
-// outlives it; call stop() before destruction.
+// gain to a record of group 0. Thread-safe. What it is given outlives it; call stop() before destruction.
 #pragma once
 
 #include "common/periodic.h"
@@ -15,7 +14,6 @@ class LastingAlarms final : public Periodic, public AdminPart {
     metadata::Metadata& metadata;
     Clock& clock;
     const AdminParts& parts;
-    std::function<bool()> has_level;
     std::function<gateway::data::NodeAlarms()> counted;  // by this node since it started
   };
   explicit LastingAlarms(Needs needs);

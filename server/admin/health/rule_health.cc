@@ -46,9 +46,7 @@ std::string code_advice(const StoredView& stored, const CodingView& coding) {
   const std::string name = follows_standard ? std::string(kStandardClass) : coding.storage_class;
   std::string code = erasure::to_string(is_class_good ? coding.wanted : stored.best_code);
   if (name == kStandardClass && (stored.automatic_code || !is_class_good)) code = "auto";
-  const bool needs_upgrade = !stored.may_follow_rule && levels.rule >= ring::kDomainHeight;
-  return fmt::format("{}re-encode it: gabion admin class set {} {}",
-                     needs_upgrade ? "first: gabion admin upgrade finish; then " : "", name, code);
+  return fmt::format("re-encode it: gabion admin class set {} {}", name, code);
 }
 
 // DATA_UNDERPROTECTED and DATA_POORLY_SPREAD speak for data that only has to be re-encoded or moved.

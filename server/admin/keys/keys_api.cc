@@ -284,7 +284,7 @@ AdminResult destroy_tenant(KeysCall& call, doc::TenantDestructionRequest given) 
     co_return co_await find_ended_deletion(call, found.error());
   }
   CO_TRY(const auto tenant, found);
-  CO_CHECK(co_await call.options.accounts->check_deletable(call.ctx, tenant->name()));
+  CO_CHECK(gateway::iam::Accounts::check_deletable(tenant->name()));
   if (!tenant->data().tenant.has_deletion()) CO_CHECK(co_await call.options.destroyer->check_unlocked(call.ctx, tenant->name()));
   if (given.dry_run.value_or(false)) {
     CO_TRY(const auto plan, co_await plan_deletion(call, *tenant));

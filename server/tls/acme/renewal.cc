@@ -96,7 +96,7 @@ Result<void> Renewal::save_attempts() const {
 
 // --- When ---
 
-// A file of release 0.1.0 does not name its authority.
+// A stored file may not name its authority.
 bool Renewal::is_wanted_certificate() const {
   const bool is_from_another =
       chain_.starts_with(kIssuerLine) && !chain_.starts_with(std::string(kIssuerLine) + wish_.directory + "\n");

@@ -36,7 +36,7 @@ TEST_CASE("no acknowledged object is lost while nodes come, go and fail, and eve
   const std::uint64_t first = number_from("GABION_SIM_FIRST", 1);
   const std::uint64_t count = number_from("GABION_SIM_SEEDS", 2 * number_from("GABION_SIM_FACTOR", 1));
   for (std::uint64_t seed = first; seed < first + count; ++seed) {
-    const auto violation = run_cluster_simulation({.seed = seed, .upgrades = seed % 4 != 1});
+    const auto violation = run_cluster_simulation({.seed = seed});
     INFO("GABION_SIM_FIRST=" << seed << " GABION_SIM_SEEDS=1: " << violation.value_or("nothing"));
     REQUIRE(!violation);
   }
@@ -45,9 +45,9 @@ TEST_CASE("no acknowledged object is lost while nodes come, go and fail, and eve
 TEST_CASE("a drive that was put back or lost its segments is rebuilt without a scrub") {
   log::set_level(log::Level::off);
   for (std::uint64_t seed = 1; seed <= 2 * number_from("GABION_SIM_FACTOR", 1); ++seed) {
-    CHECK(run_cluster_simulation({.seed = seed, .upgrades = seed % 2 == 0, .real_life = true}).value_or("nothing") == "nothing");
+    CHECK(run_cluster_simulation({.seed = seed, .real_life = true}).value_or("nothing") == "nothing");
   }
-  CHECK(catch_with_seeds({.upgrades = true, .real_life = true, .ignores_lost_shards = true}) != "nothing");
+  CHECK(catch_with_seeds({.real_life = true, .ignores_lost_shards = true}) != "nothing");
 }
 
 TEST_CASE("a node that returns after its clone has run gets the clone's shards") {

@@ -4,6 +4,7 @@
 
 #include "maintenance/repair/missing_shards.h"
 #include "metadata/cluster/jobs.h"
+#include "metadata/level.h"
 #include "tests/sim/cluster/cluster_clients.h"
 #include "tests/sim/cluster/cluster_node.h"
 #include "tests/sim/cluster/crowded_ring.h"
@@ -31,7 +32,6 @@ class Simulation {
         network_(world_),
         shared_(world_, network_),
         outages_(simulation.outages),
-        upgrades_(simulation.upgrades),
         crowds_(simulation.crowd),
         real_life_(simulation.real_life),
         clones_(simulation.clones),
@@ -91,7 +91,10 @@ class Simulation {
       state = std::move(change->state);
       nodes_.push_back(std::move(node));
     }
-    Command command;
+    Command raise, command;
+    raise.mutable_raise_level()->set_level(metadata::kNewestLevel);
+    metadata_.apply(std::move(raise));
+    state.set_level(metadata::kNewestLevel);
     *command.mutable_set_cluster_state()->mutable_state() = std::move(state);
     metadata_.apply(std::move(command));
     for (auto& node : nodes_) node->start();
@@ -165,19 +168,6 @@ class Simulation {
     }
     network_.set_faults({});
     network_.heal();
-  }
-
-  task<void> upgrade() {
-    co_await pause(seconds(15));
-    Command raise;
-    raise.mutable_raise_level()->set_level(metadata::kNewestLevel);
-    metadata_.apply(std::move(raise));
-    co_await change([](auto state) {
-      cluster::Change raised;
-      raised.state = std::move(state);
-      raised.state.set_level(metadata::kNewestLevel);
-      return raised;
-    });
   }
 
   task<void> cut_off(NodeId victim, Duration duration) {
@@ -386,7 +376,6 @@ class Simulation {
     nodes_at_first_ = nodes_.size();
     workers_ = working_ = 2 * nodes_at_first_;
     spawn(world_.executor(), gate, "operator", operate());
-    if (upgrades_) spawn(world_.executor(), gate, "upgrade", upgrade());
     spawn(world_.executor(), watching_, "watch", watch());
     for (std::size_t i = 0; i < workers_; ++i) spawn(world_.executor(), gate, "worker", work(i, false));
     co_await gate.close();
@@ -569,7 +558,7 @@ class Simulation {
   sim::SimWorld world_;
   sim::SimNetwork network_;
   ClusterShared shared_;
-  const bool outages_, upgrades_, crowds_;
+  const bool outages_, crowds_;
   const bool real_life_, clones_, ignores_lost_shards_;
   MemoryMetadata metadata_{world_.clock()};
   std::vector<std::unique_ptr<ClusterNode>> nodes_;

@@ -23,7 +23,6 @@ namespace gabion::test {
 struct ClusterSimulation {
   std::uint64_t seed = 1;
   bool outages = true;  // nodes lose their power, and drives are full
-  bool upgrades = false;  // to the newest feature level early in the chaos, so that later jobs use the block index
   // Instead of a disaster, a drive is put back to an older copy or loses segment files, while the wall clock jumps on all nodes.
   bool real_life = false;
   bool clones = false;  // with real_life: a clone runs in a node's place instead, until the original returns

@@ -32,7 +32,6 @@ DriveOptions random_options(SeededRng& rng) {
   if (rng.below(3) == 0) options.slow_sync = Duration::zero();
   options.prefill_bytes = 8 * KiB;
   if (rng.below(2) == 0) {
-    options.may_punch = [] { return true; };
     options.hole_bytes = 300;
     options.segment_bytes <<= rng.below(4);
   }

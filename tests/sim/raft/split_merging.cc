@@ -21,7 +21,7 @@ task<void> SplitCluster::merge_all() {
   trim.mutable_trim_journal()->set_before_us(UINT64_MAX);
   trim.mutable_trim_journal()->set_limit(UINT32_MAX);
   for (const GroupId group : all_groups()) {
-    co_await commit_in(group, raise_level(kLevelMerges));
+    co_await commit_in(group, raise_level(kNewestLevel));
     co_await commit_in(group, trim);
   }
   while (state_.ranges_size() > 1) {

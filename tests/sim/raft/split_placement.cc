@@ -20,7 +20,6 @@ constexpr int kPlacedGroupsMax = 5;  // keeps a life short
 }  // namespace
 
 void SplitCluster::found_placement() {
-  state_.set_level(kLevelPlacement);
   for (const auto& machine : machines_) {
     NodeInfo& node = *state_.add_nodes();
     node.set_id(static_cast<std::uint32_t>(machine->id()));

@@ -63,7 +63,7 @@ class BareMetadata : public metadata::Metadata {
   task<Result<metadata::TreePage>> tree(Context, metadata::TreeRequest) override { co_return not_faked(); }
   task<Result<metadata::TierPage>> tiering(Context, metadata::GroupId, metadata::TierRequest) override { co_return not_faked(); }
   task<Result<metadata::BlockPage>> blocks(Context, metadata::GroupId, metadata::BlockRequest) override {
-    co_return Error(Errc::invalid, "unknown metadata request type");  // as release 0.2.0
+    co_return metadata::BlockPage();  // no usable index, so callers scan the manifests
   }
   task<Result<metadata::VersionLogPage>> version_log(Context, metadata::VersionLogRequest) override { co_return not_faked(); }
   task<Result<metadata::ChangedBuckets>> changed_buckets(Context, metadata::GroupId, metadata::ChangePosition) override {

@@ -10,6 +10,7 @@
 
 #include "common/async.h"
 #include "common/ids.h"
+#include "metadata/sharing.pb.h"
 #include "tests/support/fakes/bare_metadata.h"
 #include "tests/support/fakes/fake_records.h"
 
@@ -86,7 +87,6 @@ class FakeMetadata final : public BareMetadata {
         }
         break;
       case metadata::Command::kFinishDoomed:
-        for (const ManifestId id : command.finish_doomed().manifests()) doomed_.erase(id);
         for (const ManifestId id : command.finish_doomed().erased()) doomed_.erase(id);
         for (const auto& release : command.finish_doomed().released()) doomed_.erase(release.contents());
         break;
@@ -106,6 +106,7 @@ class FakeMetadata final : public BareMetadata {
       case metadata::Command::kEndWrite:
       case metadata::Command::kDropSlices:
       case metadata::Command::kFenceKeys:
+      case metadata::Command::kIndexBlocks:
       case metadata::Command::kRefuseCopies: break;
       case metadata::Command::kSetClusterState:
         if (command.set_cluster_state().expected_version() != state_.version) {
@@ -159,10 +160,18 @@ class FakeMetadata final : public BareMetadata {
   task<Result<std::vector<metadata::GroupId>>> groups(Context) override {
     co_return elsewhere.empty() && divided_off.empty() ? std::vector<metadata::GroupId>{0} : std::vector<metadata::GroupId>{0, 1};
   }
-  task<Result<std::vector<ManifestId>>> live_manifests(Context, metadata::GroupId group, std::vector<ManifestId> ids) override {
-    std::erase_if(ids, [&](ManifestId id) { return group == 0 ? !live(id) : !elsewhere.contains(id); });
-    std::sort(ids.begin(), ids.end());
-    co_return ids;
+  task<Result<metadata::SharingPage>> sharing(Context, metadata::GroupId group, metadata::SharingRequest request) override {
+    metadata::SharingPage page;
+    page.set_next_id(group == 0 ? next_id_ : metadata::manifest_id(group, 1));
+    for (const ManifestId id : std::set<ManifestId>(request.contents().begin(), request.contents().end())) {
+      const bool is_live = group == 0 ? live(id) : elsewhere.contains(id);
+      if (!is_live && (group != 0 || !doomed_.contains(id))) continue;
+      metadata::Holding& holding = *page.add_holdings();
+      holding.set_contents(id);
+      holding.set_kind(is_live ? metadata::Holding::LIVE : metadata::Holding::QUEUED);
+      if (!is_live) holding.set_doomed_us(doomed_.at(id).doomed_us());
+    }
+    co_return page;
   }
   task<Result<VersionedClusterState>> cluster_state(Context) override { co_return state_; }
   task<Result<metadata::Statistics>> statistics(Context) override { co_return metadata::Statistics(); }

@@ -7,6 +7,7 @@
 
 #include "common/bytes.h"
 #include "metadata/cluster/layout.h"
+#include "metadata/level.h"
 #include "server/admin/cluster/cluster_control.h"
 #include "tests/support/fakes/memory_metadata.h"
 #include "tests/support/helpers/run.h"
@@ -78,6 +79,10 @@ class ControlRig {
       }
       reports.push_back(std::move(report));
     }
+    metadata::Command raise;
+    raise.mutable_raise_level()->set_level(metadata::kNewestLevel);
+    metadata.apply(std::move(raise));
+    state.set_level(metadata::kNewestLevel);
     store(state, 0);
   }
 

@@ -71,7 +71,7 @@ inline serve::ClusterView example_view() {
   for (const DriveView& drive : view.drives) drives.push_back({drive.id, drive.weight, {to_string(drive.node)}});
   view.stored.rings.push_back(*ring::build(ring::Ring(), std::move(drives), 6, 4));
   view.stored.codings.push_back({"STANDARD", {4, 2}, false, 40 * GiB, {4, 2}, false});
-  view.stored.counted = view.stored.repairs_known = view.stored.may_reencode = true;
+  view.stored.counted = view.stored.repairs_known = true;
   return view;
 }
 

@@ -6,7 +6,6 @@
 
 #include "control_rig.h"
 #include "maintenance/health/health_records.h"
-#include "metadata/level.h"
 #include "server/admin/cluster/lost_json.h"
 #include "server/admin/health/cluster_health.h"
 
@@ -67,14 +66,6 @@ class RedundancyRig : public ControlRig {
     return std::nullopt;
   }
   serve::Readable without(std::vector<NodeId> nodes) { return serve::readable_without(status(), nodes); }
-  void raise_level(metadata::Level level) {
-    metadata::Command command;
-    command.mutable_raise_level()->set_level(level);
-    metadata.apply(std::move(command));
-    auto current = state();
-    current.state.set_level(level);
-    store(std::move(current.state), current.version);
-  }
 
  private:
   metadata::BucketId bucket_ = 0;
@@ -115,7 +106,7 @@ TEST_CASE("redundancy: data of an older profile is reported with its size and it
   const auto problem = rig.problem("DATA_UNDERPROTECTED");
   REQUIRE(problem);
   CHECK(problem->message == "2.0 MiB of STANDARD (4+2) is still stored as 1+0 and may not survive the loss of 1 drive");
-  CHECK(problem->action.ends_with("gabion admin upgrade finish"));
+  CHECK(problem->ends == serve::Ends::by_itself);
   CHECK(rig.without({NodeId{6}}) == serve::Readable::no);
   rig.reports[5].drives[1].up = false;
   CHECK(rig.problem("DATA_UNAVAILABLE"));
@@ -206,12 +197,8 @@ TEST_CASE("objects on nodes that are only off are not reported as lost") {
   CHECK(rig.problem("OBJECTS_LOST"));
 }
 
-TEST_CASE("a deep scrub is refused until the upgrade is finished") {
+TEST_CASE("a deep scrub is shown as one") {
   RedundancyRig rig;
-  const auto refused = run(rig.control.start_deep_scrub({}));
-  REQUIRE_FALSE(refused);
-  CHECK(refused.error().message.ends_with("gabion admin upgrade finish"));
-  rig.raise_level(metadata::kLevelBoundRows);
   REQUIRE(run(rig.control.start_deep_scrub({})));
   CHECK(rig.view().jobs.back().deep);
 }

@@ -14,7 +14,6 @@ DriveOptions erasing_options() {
   DriveOptions options = small_options();
   options.segment_bytes = 32 * MiB;
   options.erase_within = std::chrono::hours(8);
-  options.may_punch = [] { return true; };
   return options;
 }
 

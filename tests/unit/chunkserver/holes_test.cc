@@ -9,16 +9,15 @@ namespace {
 
 constexpr std::size_t kHoleShard = 600'000;
 
-DriveOptions punching_options(bool may_punch) {
+DriveOptions punching_options() {
   DriveOptions options = small_options();
   options.segment_bytes = 32 * MiB;
-  options.may_punch = [may_punch] { return may_punch; };
   return options;
 }
 
 // Eight large shards, each followed by a small one. Every second large one is removed.
 struct HoleWorld : World {
-  explicit HoleWorld(bool may_punch = true) : World(punching_options(may_punch)) {
+  HoleWorld() : World(punching_options()) {
     log::set_level(log::Level::error);
     for (std::uint64_t i = 0; i < 8; ++i) {
       REQUIRE(put(i, std::string(kHoleShard, i % 2 == 0 ? 'x' : 'y')).has_value());
@@ -83,14 +82,6 @@ TEST_CASE("what a power cut has left of a hole is erased, even without the index
   w.crash(sim::Crash::keep_all);
   w.compact_fully();
   CHECK_FALSE(w.has_removed_bytes());
-}
-
-TEST_CASE("below the level for holes, survivors are copied") {
-  HoleWorld w(false);
-  w.compact_fully();
-  CHECK(w.drive.metrics.punched_bytes.value() == 0);
-  CHECK_FALSE(w.has_removed_bytes());
-  CHECK_FALSE(w.drive.index.find(key_of(1), ReadMode::wait).value()->owns_pages);
 }
 
 }  // namespace gabion::chunkserver::test

@@ -1,7 +1,6 @@
 // Nodes and drives that are away and come back, in simulated time.
 #include "metadata/cluster/absences.h"
 
-#include "metadata/level.h"
 #include "tests/unit/cluster/control_world.h"
 
 namespace gabion::metadata::cluster::test {
@@ -10,12 +9,7 @@ namespace {
 constexpr NodeId kAbsent{3};
 
 struct AbsenceWorld : World {
-  AbsenceWorld() : World(4, 4) {
-    Command raise;
-    raise.mutable_raise_level()->set_level(kLevelNodeReturn);
-    metadata.apply(std::move(raise));
-    edit([](ClusterState& next) { next.set_level(kLevelNodeReturn); });
-  }
+  AbsenceWorld() : World(4, 4) {}
   void edit(const std::function<void(ClusterState&)>& change) {
     ClusterState next = state();
     change(next);

@@ -7,6 +7,7 @@
 #include "common/steered_clock.h"
 #include "metadata/cluster/agent.h"
 #include "metadata/cluster/controller.h"
+#include "metadata/level.h"
 #include "tests/support/fakes/loopback_channel.h"
 #include "tests/support/sim/sim.h"
 #include "tests/unit/cluster/fake_groups.h"
@@ -53,8 +54,12 @@ class World {
                  Duration orphans = Duration(0), Duration scrub = Duration(0))
       : metadata(sim.clock()), orphans_every(orphans), scrub_every(scrub) {
     log::set_level(log::Level::error);
+    Command raise;
+    raise.mutable_raise_level()->set_level(kNewestLevel);
+    metadata.apply(std::move(raise));
     set_state(cluster_of(count, drives_each, configured));
     ClusterState now = state();
+    now.set_level(kNewestLevel);
     finish_jobs(now);
     set_state(std::move(now));
     for (std::uint32_t n = 1; n <= count; ++n) nodes.push_back(std::make_unique<Node>(*this, NodeId{n}));

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "metadata/cluster/splits.h"
+#include "metadata/level.h"
 #include "tests/support/fakes/memory_metadata.h"
 
 namespace gabion::metadata::cluster::test {
@@ -15,6 +16,7 @@ class FakeGroups final : public gabion::test::MemoryMetadata {
   struct Group {
     std::uint64_t foreign_rows = 0;
     std::uint64_t epoch = 0, oldest = 0;
+    Level level = 0;
     bool up = true;
     std::set<BucketId> gone;  // buckets that it was told are deleted
     bool answers = true;  // else whoever asks waits for as long as he can
@@ -43,7 +45,7 @@ class FakeGroups final : public gabion::test::MemoryMetadata {
     on_commit(command);
     Result<CommandResult> result = Error(Errc::unavailable, "the group has no leader");
     if (command.op_case() == Command::kSplitRange || command.op_case() == Command::kTrimRange ||
-        command.op_case() == Command::kSetRings || command.op_case() == Command::kCloseBucket) {
+        command.op_case() == Command::kSetRings || command.op_case() == Command::kCloseBucket || command.has_raise_level()) {
       const auto group = others.find(command.group());
       if (group != others.end() && !group->second.answers) co_await clock_.sleep(ctx.deadline - clock_.now());
       else if (group != others.end() && group->second.up) result = apply_to(group->second, command);
@@ -83,6 +85,9 @@ class FakeGroups final : public gabion::test::MemoryMetadata {
     } else if (command.has_trim_range()) {
       group.foreign_rows -= std::min<std::uint64_t>(group.foreign_rows, command.trim_range().limit());
       result.set_more(group.foreign_rows != 0);
+    } else if (command.has_raise_level()) {
+      group.level = std::max(group.level, command.raise_level().level());
+      if (command.group() == kRootGroup) apply(command);
     } else if (command.has_close_bucket()) {
       if (command.close_bucket().gone()) group.gone.insert(command.close_bucket().bucket());
     } else {

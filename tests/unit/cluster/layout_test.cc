@@ -2,7 +2,6 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "common/bytes.h"
-#include "metadata/level.h"
 #include "tests/unit/cluster/states.h"
 
 namespace gabion::metadata::cluster::test {
@@ -34,11 +33,8 @@ TEST_CASE("the ring gets more partitions with its drives from level 1 on, and ke
     finish_jobs(state);
   }
   REQUIRE(ring_of(state).width() == 6);
-  CHECK(ring_of(add_node(state, node_info(), drive_infos(1000, 16), {})->state).partitions() == 1024);
   Facts more;
   more.partitions = 4096;
-  check_refused(rebalance(state, more), Errc::denied, "upgrade finish");
-  state.set_level(kLevelRingGrowth);
   CHECK(ring_of(rebalance(state, {})->state).partitions() == 1024);
   CHECK(ring_of(rebalance(state, more)->state).partitions() == 4096);
   const Change grown = add_node(state, node_info(), drive_infos(1000, 16), {}).value();

@@ -6,7 +6,6 @@
 
 #include "metadata/cluster/members.h"
 #include "metadata/cluster/splits.h"
-#include "metadata/level.h"
 #include "metadata/local/split_point.h"
 
 namespace gabion::metadata::cluster::test {
@@ -17,7 +16,6 @@ using Numbers = std::vector<std::uint32_t>;
 // Groups 0 to `groups` - 1 on the first three nodes. Group G begins with bucket 10 * G.
 struct Placing {
   Placing(std::uint32_t nodes, GroupId groups) {
-    state.set_level(kLevelPlacement);
     state.mutable_range_policy()->set_automatic(true);
     for (std::uint32_t id = 1; id <= nodes; ++id) {
       NodeInfo& node = *state.add_nodes();
@@ -87,12 +85,10 @@ TEST_CASE("groups spread evenly over further metadata nodes, one move at a time,
   for (std::uint32_t node = 1; node <= 6; ++node) CHECK(replicas_on(placing.state, NodeId{node}) == (node <= 3 ? 6 : 7));
 }
 
-TEST_CASE("nothing is placed with three metadata nodes or at level 0, and nothing moves while that is turned off") {
-  Placing three(3, 4), old(6, 4), off(6, 4);
-  old.state.set_level(0);
+TEST_CASE("nothing is placed with three metadata nodes, and nothing moves while that is turned off") {
+  Placing three(3, 4), off(6, 4);
   off.state.mutable_range_policy()->set_automatic(false);
   CHECK(plan_ranges(three.state, three.facts).empty());
-  CHECK(plan_ranges(old.state, old.facts).empty());
   CHECK(off.settle() == 0);
   CHECK(off.members(1) == Numbers{1, 2, 3});
   off.state.mutable_nodes(1)->set_draining(true);

@@ -12,7 +12,6 @@
 #include "metadata/cluster/narrowing.h"
 #include "metadata/cluster/survival.h"
 #include "metadata/cluster/weights.h"
-#include "metadata/level.h"
 #include "ring/goals.h"
 #include "ring/room.h"
 #include "tests/support/fakes/fake_shard_store.h"
@@ -25,9 +24,8 @@ using Codes = std::set<std::pair<unsigned, unsigned>>;  // k and k+m
 
 class History {
  public:
-  History(std::uint64_t seed, Level level) : rng_(seed), zones_(seed % 3 == 0 ? 3 : 1), is_unequal_(seed % 4 != 0) {
+  explicit History(std::uint64_t seed) : rng_(seed), zones_(seed % 3 == 0 ? 3 : 1), is_unequal_(seed % 4 != 0) {
     state.set_automatic_class(true);
-    state.set_level(level);
     state = found(state, node(), drives(), {})->state;
     for (int i = 0; i < 2; ++i) state = add_node(state, node(), drives(), {})->state;
     settle();
@@ -169,7 +167,7 @@ int history_seeds() {
 
 TEST_CASE("after any history, each code survives as much as on a fresh ring, and the promised room fits") {
   const int seed = GENERATE(Catch::Generators::range(0, history_seeds()));
-  History history(seed, kNewestLevel);
+  History history(seed);
   SeededRng rng(seed);
   for (int step = 0; step < 8; ++step) {
     CAPTURE(seed, step);
@@ -179,9 +177,16 @@ TEST_CASE("after any history, each code survives as much as on a fresh ring, and
   }
 }
 
-TEST_CASE("the single table of level 2 fails that, and a rebalance after the upgrade mends it") {
-  History history(4, kLevelRingWidths - 1);
-  for (int step = 0; step < 40 && weaker_than_fresh(history).empty(); ++step) history.step();
+TEST_CASE("a stored ring with a single table fails that, and a rebalance mends it") {
+  History history(4);
+  ring::Ring single;
+  for (int step = 0; step < 40 && weaker_than_fresh(history).empty(); ++step) {
+    history.step();
+    const ring::Ring ring = ring_of(history.state);
+    single = ring::build(single, ring.drives(), ring.width(), ring.partition_bits()).value();
+    history.state.set_ring(single.encode());
+    history.state.set_ring_epoch(single.epoch());
+  }
   const Codes weak = weaker_than_fresh(history);
   REQUIRE_FALSE(weak.empty());
   const ring::Ring old = ring_of(history.state);
@@ -190,7 +195,6 @@ TEST_CASE("the single table of level 2 fails that, and a rebalance after the upg
     CHECK(ring::achievable(old, {data, width}, ring::kNodeHeight) != tolerance_on(old, {data, width}));
   }
 
-  history.state.set_level(kLevelRingWidths);
   history.state = rebalance(history.state, history.census())->state;
   CHECK(weaker_than_fresh(history) == Codes());
   REQUIRE(history.state.previous_rings_size() == 1);
@@ -198,7 +202,7 @@ TEST_CASE("the single table of level 2 fails that, and a rebalance after the upg
 }
 
 TEST_CASE("a table stays until a rebalance knows that no data needs it, and dropping it counts as a move") {
-  History history(4, kNewestLevel);
+  History history(4);
   Facts none;
   none.stored_codes.emplace();
   const ring::Widths grown = ring_of(history.state).widths();
@@ -211,7 +215,7 @@ TEST_CASE("a table stays until a rebalance knows that no data needs it, and drop
 }
 
 TEST_CASE("a weight follows growth by itself and shrinking at a rebalance, unless it was set") {
-  ClusterState state = History(4, kNewestLevel).state;
+  ClusterState state = History(4).state;
   state = set_weight(state, drive_id(3), 70 * GiB, {})->state;
   Facts facts;
   facts.sizes = {{drive_id(1), 400 * GiB}, {drive_id(2), 50 * GiB}, {drive_id(3), 400 * GiB}, {drive_id(4), 105 * GiB}};
@@ -229,7 +233,7 @@ TEST_CASE("a weight follows growth by itself and shrinking at a rebalance, unles
 }
 
 TEST_CASE("a drain that was cancelled starts again") {
-  Change drain = drain_drive(History(4, kNewestLevel).state, drive_id(1), {}).value();
+  Change drain = drain_drive(History(4).state, drive_id(1), {}).value();
   CHECK(drain_drive(drain.state, drive_id(1), {})->plan.job == 0);
   REQUIRE(cancel_job(drain.state, drain.plan.job, 1).has_value());
   drain = drain_drive(drain.state, drive_id(1), {}).value();

@@ -109,11 +109,8 @@ TEST_CASE("a range may begin at a disk, but not inside one") {
   CHECK(begin_split(state, boundary_at(kDiskBit | 7, "")).has_value());
 }
 
-TEST_CASE("a range names its parent from feature level 1 on") {
-  ClusterState state = split_at({}, 7, "");
-  CHECK_FALSE(state.ranges(1).has_parent());
-  state.set_level(1);
-  state = split_at(std::move(state), 9, "");
+TEST_CASE("a range names its parent") {
+  const ClusterState state = split_at(split_at({}, 7, ""), 9, "");
   CHECK(state.ranges(2).parent() == 1);
 }
 

@@ -7,6 +7,7 @@
 #include "metadata/cluster/absences.h"
 #include "metadata/cluster/classes.h"
 #include "metadata/cluster/fence.h"
+#include "metadata/cluster/level_change.h"
 #include "metadata/cluster/outages.h"
 #include "metadata/cluster/ring_change.h"
 #include "metadata/level.h"
@@ -18,10 +19,7 @@ namespace {
 using Path = std::vector<std::string>;
 
 struct Zoned {
-  explicit Zoned(Level level = kNewestLevel) {
-    state.set_automatic_class(true);
-    state.set_level(level);
-  }
+  Zoned() { state.set_automatic_class(true); }
 
   Zoned& join(const Path& path, unsigned nodes, unsigned drives, bool metadata = true) {
     for (unsigned i = 0; i < nodes; ++i, last_drive += drives) {
@@ -129,12 +127,12 @@ TEST_CASE("a larger node does not cost data the second node that it survived") {
   CHECK(cluster.survives().nodes == 2);
 }
 
-TEST_CASE("after an upgrade the codes stay until an operator says otherwise") {
-  Zoned cluster(kLevelSurvival - 1);
+TEST_CASE("after a migration the codes stay until an operator says otherwise") {
+  Zoned cluster;
+  cluster.state.set_codes_held(true);  // so that it gets the code of a release without rules
   cluster.join({"zone-a"}, 1, 12).join({"zone-b"}, 1, 12).join({"zone-c"}, 1, 12);
-  CHECK(set_rule(cluster.state, ring::kNodeHeight, {}).error().code == Errc::denied);
-  hold_codes(cluster.state);
-  cluster.state.set_level(kLevelSurvival);
+  cluster.state.clear_codes_held();
+  announce_level(cluster.state, kOldestServedLevel);
   CHECK_FALSE(adapt_standard(cluster.state, {}).value());
   CHECK(rule_for_codes(cluster.state) == ring::kNodeHeight);
   for (int times = 0; times < 2; ++times) {

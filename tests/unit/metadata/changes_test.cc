@@ -3,6 +3,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "metadata/state/recent_changes.h"
+#include "metadata/state/replay_levels.h"
 #include "metadata/tree.pb.h"
 #include "tests/unit/metadata/contract.h"
 

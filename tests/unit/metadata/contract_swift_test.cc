@@ -2,6 +2,7 @@
 #include <catch2/catch_template_test_macros.hpp>
 #include <catch2/catch_test_macros.hpp>
 
+#include "metadata/state/replay_levels.h"
 #include "tests/unit/metadata/contract.h"
 #include "tests/unit/metadata/group_machine.h"
 #include "tests/unit/metadata/swift_commands.h"

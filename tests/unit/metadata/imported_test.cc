@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
-#include "metadata/level.h"
 #include "metadata/state/keys.h"
+#include "metadata/state/replay_levels.h"
 #include "tests/unit/metadata/group_machine.h"
 #include "tests/unit/metadata/random_commands.h"
 

@@ -1,6 +1,7 @@
 // LocalMetadata over real drives: restarts, lost drives, new drives.
 #include <catch2/catch_test_macros.hpp>
 
+#include "metadata/state/replay_levels.h"
 #include "tests/unit/metadata/random_commands.h"
 #include "tests/unit/metadata/subject.h"
 

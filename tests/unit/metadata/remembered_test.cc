@@ -145,18 +145,4 @@ TEST_CASE("blocks placed by a ring that was dropped are refused") {
   CHECK(put(old + 1) == APPLIED);
 }
 
-TEST_CASE("totals of the first version are read") {
-  Totals totals;
-  totals.index = 5;
-  totals.completed = 9;
-  std::string row = encode_totals(totals);
-  row.resize(8 + 16 + 8 * 8);
-  store_le<std::uint64_t>(row.data(), 1);
-  const auto decoded = decode_totals(row);
-  REQUIRE(decoded.has_value());
-  CHECK(decoded->index == 5);
-  CHECK(decoded->completed == 9);
-  CHECK(decoded->ring_epoch == 0);
-}
-
 }  // namespace gabion::metadata::test

@@ -8,6 +8,7 @@
 
 #include "metadata/state/keys.h"
 #include "metadata/state/reads.h"
+#include "metadata/state/replay_levels.h"
 #include "metadata/state/state_machine.h"
 #include "metadata/store/rocks_kv.h"
 #include "tests/support/helpers/temp_dir.h"

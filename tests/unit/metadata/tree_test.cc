@@ -3,6 +3,7 @@
 #include <random>
 
 #include "metadata/level.h"
+#include "metadata/state/replay_levels.h"
 #include "tests/unit/metadata/random_commands.h"
 #include "tests/unit/metadata/tree_checks.h"
 

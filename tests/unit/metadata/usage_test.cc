@@ -4,6 +4,7 @@
 #include <map>
 
 #include "common/rng.h"
+#include "metadata/state/replay_levels.h"
 #include "metadata/state/stored_usage.h"
 #include "tests/unit/metadata/group_machine.h"
 
@@ -276,34 +277,6 @@ TEST_CASE("what a deleted bucket has cost is told for two months") {
   CHECK(usage(group).size() == 1);
   delete_another(64 * kDay);
   CHECK(usage(group).empty());
-}
-
-TEST_CASE("a state from before there was usage is counted when it is opened") {
-  GroupMachine group;
-  group.apply(create_bucket("b"));
-  group.apply(put(kUsedBucket, "k", "12345"));
-  group.apply(create_upload(kUsedBucket, "u", "id"));
-  group.apply(put_part(kUsedBucket, "u", "id", 1, "block", 100));
-  const auto counted = usage(group);
-
-  Changes changes;
-  const std::string row = group.store().get(Table::other, keys::totals(), ReadMode::wait).value().value();
-  Totals totals = decode_totals(row).value();
-  totals.counts_usage = false;
-  TableChanges& other = changes[static_cast<std::size_t>(Table::other)];
-  other.insert_or_assign(keys::totals(), encode_totals(totals));
-  const auto rows = group.store().iterate(Table::other, keys::successor(keys::all_usage()));
-  for (rows->seek(keys::all_usage()); rows->valid(); rows->next()) other.insert_or_assign(std::string(rows->key()), std::nullopt);
-  REQUIRE(group.store().write(changes).has_value());
-  CHECK(usage(group).empty());
-
-  group.open();
-  const auto again = usage(group);
-  REQUIRE(again.size() == counted.size());
-  for (std::size_t i = 0; i < again.size(); ++i) CHECK(again[i].SerializeAsString() == counted[i].SerializeAsString());
-  group.apply(remove(kUsedBucket, "k"));
-  group.apply(abort_upload(kUsedBucket, "u", "id"));
-  for (const BucketUsage& left : usage(group)) CHECK(left.classes(0).bytes() == 0);
 }
 
 TEST_CASE("a damaged row of usage is found out") {

@@ -461,24 +461,4 @@ TEST_CASE("a listing of objects passes by the older versions of a key") {
   CHECK_FALSE(page.truncated);
 }
 
-TEST_CASE("a log from before ids were hidden makes the ids that it made then") {
-  MemoryKv store(std::make_shared<MemoryImage>());
-  const auto machine = StateMachine::load(store).value();
-  const auto replay = [&](const Command& command) {
-    CommandResult result;
-    REQUIRE(result.ParseFromString(machine->apply(machine->applied() + 1, command.SerializeAsString()).value()));
-    REQUIRE(machine->commit().has_value());
-    return result.version();
-  };
-  replay(create_bucket("b"));
-  Command written = put(kBucket, "k", "text");
-  written.mutable_put_object()->set_versioning(VERSIONING_ENABLED);
-  std::string told;
-  append_be64(told, replay(written).sequence());
-  CHECK(replay(removal(told, 1)).version_id() == told);
-  written.mutable_origin();
-  const Version hidden = replay(written);
-  CHECK(hidden.version_id() == keys::version_id(hidden.sequence()));
-}
-
 }  // namespace gabion::metadata::test

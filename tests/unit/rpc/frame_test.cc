@@ -206,7 +206,7 @@ TEST_CASE("errors keep code and text; a code of a newer version is internal") {
   CHECK(decode_error(encode_error(Error(Errc::invalid, std::string(1 * MiB, 'x')))).message.size() == 4 * KiB);
 }
 
-TEST_CASE("an error's reason travels beside the text that older nodes read") {
+TEST_CASE("an error's reason travels beside its text") {
   const Error sent = drive_full("drive n1/disk2").within("metadata group 3").followed_by("; add drives");
   const OutgoingFrame answer = make_answer({}, sent);
   CHECK(answer.meta == encode_error(Error(sent.code, sent.message)));

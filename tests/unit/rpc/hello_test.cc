@@ -3,8 +3,10 @@
 #include "common/rpc/hello.h"
 
 #include <catch2/catch_test_macros.hpp>
+#include <catch2/generators/catch_generators.hpp>
 
 #include "common/async.h"
+#include "common/reasons.h"
 #include "common/rpc/frame.h"
 #include "tests/support/fakes/pipe_stream.h"
 
@@ -98,18 +100,19 @@ TEST_CASE("a node whose cluster has raised its level rejects older programs") {
   const std::atomic<std::uint16_t> raised{kProtocolVersion + 1};
   const Identity older{kOurs, NodeId{1}}, newer{kOurs, NodeId{2}, &raised};
   CHECK(meet(older, NodeId{2}, newer, older).client->error().message.find("upgrade the older program") != std::string::npos);
-  CHECK_FALSE(meet(newer, NodeId{1}, older, newer).client->has_value());
+  CHECK(meet(newer, NodeId{1}, older, newer).client->error().is(kOtherRelease));
 }
 
-TEST_CASE("a peer whose versions are all too new is told") {
+TEST_CASE("a peer without a common version is told, and an old one also which release it needs") {
+  const std::uint16_t version = GENERATE(3, 7, 99);
   sim::SimWorld world(1);
   auto [s, c] = sim::make_pipe(world);
   std::optional<Result<Caller>> server;
   start_task(world.executor(), receive_greeting(*s, {kOurs, NodeId{2}}, {kOurs, NodeId{1}}),
              [&](Result<Caller> r) { server.emplace(std::move(r)); });
   Hello hello;
-  hello.version = 99;
-  hello.oldest = 98;
+  hello.version = version;
+  hello.oldest = version == 99 ? 98 : 3;
   hello.identity = {kOurs, NodeId{1}};
   FrameHead head;
   head.kind = FrameKind::hello;
@@ -119,7 +122,8 @@ TEST_CASE("a peer whose versions are all too new is told") {
   world.run_for(std::chrono::seconds(1));
   REQUIRE(server.has_value());
   CHECK(server->error().code == Errc::invalid);
-  CHECK(server->error().message.find("98 to 99") != std::string::npos);
+  CHECK((server->error().message.find("n1 speaks versions 98 to 99") != std::string::npos) == (version == 99));
+  CHECK(server->error().message.ends_with("to release 0.6.0 or later") == (version != 99));
 }
 
 }  // namespace gabion::rpc

@@ -41,10 +41,9 @@ TEST_CASE("nodes call each other over TLS, from any thread") {
   CHECK(a.peers().find(n3) == nullptr);
 }
 
-TEST_CASE("large shards bypass TLS once the cluster has no older node, and are still authenticated") {
+TEST_CASE("large shards bypass TLS, and are still authenticated") {
   TestCluster cluster;
-  std::atomic<std::uint16_t> oldest{kOldestProtocolVersion};
-  TestNode a({cluster.id, n1, &oldest}, cluster.tls(n1)), b({cluster.id, n2, &oldest}, cluster.tls(n2));
+  TestNode a({cluster.id, n1}, cluster.tls(n1)), b({cluster.id, n2}, cluster.tls(n2));
   SilentProxy proxy(b.port);
   a.knows({{n2, "127.0.0.1", proxy.port()}});
   std::string payload(1'000'000, '\0');
@@ -55,8 +54,6 @@ TEST_CASE("large shards bypass TLS once the cluster has no older node, and are s
     return reply && reply->payload == pieces.front();
   };
   const Executor thread = a.executors()[0];
-  CHECK(echo(Method::shard_put, payload.size(), thread));
-  oldest = kProtocolVersion;
   CHECK(echo(Method::metadata_commit, payload.size(), thread));
   CHECK(echo(Method::shard_put, 1000, thread));
   CHECK(a.metrics.bytes_bypassing.value() + b.metrics.bytes_bypassing.value() == 0);
@@ -81,8 +78,7 @@ TEST_CASE("large shards bypass TLS once the cluster has no older node, and are s
 
 TEST_CASE("calls that wait together arrive whole, whether or not they bypass TLS") {
   TestCluster cluster;
-  std::atomic<std::uint16_t> oldest{kProtocolVersion};
-  TestNode a({cluster.id, n1, &oldest}, cluster.tls(n1)), b({cluster.id, n2, &oldest}, cluster.tls(n2));
+  TestNode a({cluster.id, n1}, cluster.tls(n1)), b({cluster.id, n2}, cluster.tls(n2));
   a.knows({b.address()});
   constexpr std::array<std::size_t, 8> kSizes{1, 100, 4 * KiB, 8 * KiB - 1, 8 * KiB, 16 * KiB, 17 * KiB, 600 * KiB};
   std::vector<Bytes> sent;

@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <thread>
 
+#include "metadata/level.h"
 #include "server/keys/kept_text.h"
 #include "server/local/drive_watch.h"
 #include "server/local/key_copies.h"
@@ -127,7 +128,7 @@ TEST_CASE("an opening founds a cluster once, and the membership on the drives ha
   OpenedNode second(machine);
   REQUIRE(second.opened);
   CHECK(second.node.cluster == cluster);
-  CHECK(second.node.membership.level() == metadata::kNewestLevel);
+  CHECK(second.node.state().level() == metadata::kNewestLevel);
   CHECK_FALSE(second.holds([&] { return second.node.membership.follow({{}, 1}); }));
 }
 

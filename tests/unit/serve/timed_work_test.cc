@@ -10,22 +10,19 @@
 
 namespace gabion::serve {
 
-TEST_CASE("the price list is recorded once the level allows it, and again in the next month") {
+TEST_CASE("the price list is recorded at the start, and again in the next month") {
   sim::SimWorld world(1);
   test::MemoryMetadata metadata(world.clock());
   test::MemoryData data(metadata);
   gateway::usage::Books books(metadata, data, "$usage");
   gateway::billing::Prices prices;
   prices.text = "the list";
-  bool has_level = false;
-  PriceRecorder recorder(prices, books, world.clock(), [&] { return has_level; });
+  PriceRecorder recorder(prices, books, world.clock());
   const auto pages_after_a_while = [&] {
     world.run_for(std::chrono::seconds(5));
     return world.run(books.list({}, "prices/", "prices0")).value().size();
   };
   recorder.start(world.executor());
-  CHECK(pages_after_a_while() == 0);
-  has_level = true;
   CHECK(pages_after_a_while() == 2);  // the first list of all, and this month's
   const WallMicros now = world.clock().wall();
   world.clock().jump_wall(static_cast<std::int64_t>(beginning_of_next_month(now) - now));
