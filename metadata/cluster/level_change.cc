@@ -31,10 +31,11 @@ task<Result<void>> commit_step(Metadata& metadata, Context ctx, GroupId group, C
   co_return Error(Errc::internal, fmt::format("group {} rejected the change: {}", group, Outcome_Name(result->outcome())));
 }
 
+// The source of a pending merge rejects every read as moved, but only once it has confirmed its leader. It accepts RaiseLevel.
 task<Result<void>> check_answers(Metadata& metadata, Context ctx, GroupId group) {
   std::vector<ManifestId> any = {manifest_id(group, 1)};
   const auto read = co_await metadata.live_manifests(ctx, group, std::move(any));
-  if (!read) co_return read.error().within(fmt::format("group {}", group));
+  if (!read && read.error().code != Errc::moved) co_return read.error().within(fmt::format("group {}", group));
   co_return Result<void>();
 }
 

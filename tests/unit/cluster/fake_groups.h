@@ -18,6 +18,7 @@ class FakeGroups final : public gabion::test::MemoryMetadata {
     std::uint64_t epoch = 0, oldest = 0;
     Level level = 0;
     bool up = true;
+    bool frozen = false;  // for a merge
     std::set<BucketId> gone;  // buckets that it was told are deleted
     bool answers = true;  // else whoever asks waits for as long as he can
   };
@@ -63,6 +64,7 @@ class FakeGroups final : public gabion::test::MemoryMetadata {
     if (calls_++ == failing_) co_return Error(Errc::unavailable, "this call fails");
     const auto known = others.find(group);
     if (known == others.end() || !known->second.up) co_return Error(Errc::unavailable, "the group has no leader");
+    if (known->second.frozen) co_return Error(Errc::moved, "the group is being merged");
     co_return std::vector<ManifestId>();
   }
   task<Result<std::vector<GroupId>>> groups(Context ctx) override {

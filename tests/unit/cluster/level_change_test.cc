@@ -65,6 +65,14 @@ TEST_CASE("a migration changes nothing while a group has no leader") {
   CHECK(cluster.group_levels() == std::vector<Level>{0, 0});
 }
 
+TEST_CASE("a migration does not wait for a group that is frozen for a merge") {
+  OldCluster cluster;
+  cluster.metadata.others[1].frozen = true;
+  REQUIRE(cluster.sim.run(migrate(cluster.metadata, {})).has_value());
+  CHECK(cluster.level() == kOldestServedLevel);
+  CHECK(cluster.group_levels() == std::vector<Level>(3, kOldestServedLevel));
+}
+
 TEST_CASE("a late migration does not lower the level of a finished upgrade") {
   OldCluster cluster;
   REQUIRE(cluster.sim.run(migrate(cluster.metadata, {})).has_value());
