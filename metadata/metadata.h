@@ -371,13 +371,14 @@ class Metadata {
     co_return Error(Errc::internal, "the expiry index is not served here");
   }
 
+  virtual task<Result<Revisions>> revisions(Context) { co_return Error(Errc::internal, "revisions are not served here"); }
+
   // What the group has of these contents, and which other groups may hold them.
   virtual task<Result<SharingPage>> sharing(Context, GroupId, SharingRequest) {
     co_return Error(Errc::internal, "links between groups are not served here");
   }
 
   // --- With the defaults, callers do what they would do without them. ---
-  virtual task<Result<Revisions>> revisions(Context) { co_return Error(Errc::invalid, "revisions are not served here"); }
   // As groups(), but it may leave out those that have no keys of these buckets.
   virtual task<Result<std::vector<GroupId>>> groups_of(Context ctx, std::vector<BucketId>) { return groups(ctx); }
   // False: a few seconds ago no group had a repair intent.

@@ -17,10 +17,9 @@
 // meta of a call or post is the message's header followed by the caller's trace id (u64); of an answer its header; of an
 // error and a refusal a code (u16, see status.h) and a text. The payload of an error is its reason.
 //
-// Shards are ciphertext already, so from protocol version 4 on a large one bypasses TLS (ByteStream::has_bypass()). It has no
-// payload_crc. Its meta, which stays inside TLS, ends in a proof instead: a key that is used once, and the GMAC of the payload
-// under it. The proof is left out only in the answer to a caller that verifies the bytes by their own AES-GCM tags. Version 3
-// sends zeros for the last three bytes of the head, and ignores them.
+// Shards are ciphertext already, so a large one bypasses TLS (ByteStream::has_bypass()). It has no payload_crc. Its meta, which
+// stays inside TLS, ends in a proof instead: a key that is used once, and the GMAC of the payload under it. The proof is left out
+// only in the answer to a caller that verifies the bytes by their own AES-GCM tags.
 //
 // FrameDecoder is sans-IO: it says where the next bytes go, and checks what it gets before it believes it. Plain values, one
 // thread.

@@ -160,13 +160,12 @@ task<Result<void>> Controller::look() {
   Context ctx;
   ctx.deadline = options_.clock->now() + kCommitPatience;
   const TimePoint asked = options_.clock->now();
-  const auto revisions = co_await options_.metadata->revisions(ctx);
-  if (!revisions && revisions.error().code != Errc::invalid) co_return revisions.error();
-  if (!revisions || revisions->cluster_state != state_.version) {
+  CO_TRY(const Revisions revisions, co_await options_.metadata->revisions(ctx));
+  if (revisions.cluster_state != state_.version) {
     CO_TRY(state_, co_await options_.metadata->cluster_state(ctx));
   }
   if (registry_.version() != state_.version) registry_.set_state(state_.state, state_.version);
-  if (revisions) registry_.set_revisions(*revisions, asked);
+  registry_.set_revisions(revisions, asked);
   if (acting_) co_return Result<void>();
   const Executor executor = co_await asio::this_coro::executor;
   acting_ = true;

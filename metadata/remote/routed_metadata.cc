@@ -228,9 +228,8 @@ task<Result<ExpiredPage>> RoutedMetadata::expired(Context ctx, GroupId group_id,
 task<Result<std::shared_ptr<const RoutedMetadata::Current>>> RoutedMetadata::current(Context ctx) {
   auto known = current_.load();
   if (known != nullptr) {
-    const auto now = co_await revisions(ctx);
-    if (!now && now.error().code != Errc::invalid) co_return now.error();
-    if (now && now->cluster_state == known->versioned.version) co_return known;
+    CO_TRY(const Revisions now, co_await revisions(ctx));
+    if (now.cluster_state == known->versioned.version) co_return known;
   }
   CO_TRY(VersionedClusterState read, co_await group(kRootGroup).cluster_state(ctx));
   follow(read);
