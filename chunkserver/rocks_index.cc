@@ -21,9 +21,8 @@ namespace {
 // Keys: one letter that says what it is, then what it is of.
 //   P                       position: format version (1), drive (16), segment, offset, next sequence, time (8 each)
 //   G segment (big-endian)  stats: bytes, live bytes, live shards, payload bytes, tombstone bytes, garbage since (8 each)
-// The times are missing in what was written before there were any.
 //   S block (16) index (1)  entry: segment, sequence, oldest (8 each), offset, length (4 each)
-// From level 3 on, an entry whose record owns its pages has one more byte. The stats of a segment with dead pages or holes
+// An entry whose record owns its pages has one more byte. The stats of a segment with dead pages or holes
 // continue with: is all garbage dead, number of dead extents, then from and to of these and of the holes (4 each).
 // An empty extent at the end says that the segment has erased garbage.
 constexpr char kPositionKey[] = "P";
@@ -32,7 +31,6 @@ constexpr char kShardPrefix = 'S';
 constexpr std::uint8_t kIndexVersion = 1;
 constexpr std::size_t kPositionBytes = 1 + 16 + 4 * 8;
 constexpr std::size_t kStatsBytes = 6 * 8;
-constexpr std::size_t kTimeBytes = 8;
 constexpr std::size_t kEntryBytes = 3 * 8 + 2 * 4;
 constexpr std::size_t kShardKeyBytes = 1 + 16 + 1;
 
@@ -112,12 +110,10 @@ std::string encode_stats(const SegmentStats& stats) {
 }
 
 Result<SegmentStats> parse_stats(std::string_view raw) {
-  if (raw.size() < kStatsBytes - kTimeBytes || raw.size() % 8 != 0) return damaged_index("stats of a wrong size");
+  if (raw.size() < kStatsBytes || raw.size() % 8 != 0) return damaged_index("stats of a wrong size");
   const auto value = [&](std::size_t i) { return load_le<std::uint64_t>(raw.data() + 8 * i); };
   SegmentStats stats{value(0), value(1), value(2), value(3), value(4)};
-  // Garbage, or padding.
-  const bool has_other_bytes = stats.bytes > stats.live_bytes + stats.tombstone_bytes + kSegmentHeaderBytes;
-  stats.garbage_since = raw.size() >= kStatsBytes ? value(5) : has_other_bytes ? kLongAgo : 0;
+  stats.garbage_since = value(5);
   const auto word = [&](std::size_t i) { return load_le<std::uint32_t>(raw.data() + kStatsBytes + 4 * i); };
   const bool is_all_garbage_dead = raw.size() > kStatsBytes && word(0) != 0;
   if (stats.garbage_since != 0 && !is_all_garbage_dead) stats.unerased.add(kWholeSegment.from, kWholeSegment.to);
@@ -139,13 +135,12 @@ std::string encode_position(const DriveId& drive, const LogPosition& position) {
 }
 
 Result<LogPosition> parse_position(const DriveId& drive, std::string_view raw) {
-  const bool has_time = raw.size() == kPositionBytes;
-  if ((!has_time && raw.size() != kPositionBytes - kTimeBytes) || static_cast<std::uint8_t>(raw[0]) != kIndexVersion) {
+  if (raw.size() != kPositionBytes || static_cast<std::uint8_t>(raw[0]) != kIndexVersion) {
     return damaged_index("another version");
   }
   if (raw.substr(1, 16) != drive.raw()) return damaged_index("it belongs to another drive");
   const auto value = [&](std::size_t i) { return load_le<std::uint64_t>(raw.data() + 17 + 8 * i); };
-  return LogPosition{value(0), value(1), value(2), has_time ? value(3) : kLongAgo};
+  return LogPosition{value(0), value(1), value(2), value(3)};
 }
 
 Error error_of(const rocksdb::Status& status) {

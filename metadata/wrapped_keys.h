@@ -9,29 +9,22 @@
 
 namespace gabion::metadata {
 
-// The first byte of one that names its key by the tenant, as before keys had ids, and of one that names it by its id.
-inline constexpr char kWrappedByTenant = 1;
+// The first byte of one that is wrapped by a tenant's key or a named key.
 inline constexpr char kWrappedById = 2;
 // The first byte of one that is wrapped by the key of a bucket, and so is of no use once that bucket is destroyed.
 inline constexpr char kWrappedForOneBucket = 3;
 
 struct Wrapping {
-  std::string_view key;  // its id, or the name of the tenant
+  std::string_view key;  // its id
   std::uint32_t version = 1;
   std::size_t sealed = 0;  // where the sealed data key begins
 };
 
 // nullopt: it is empty or malformed. Commands are decided by this: see FenceKeys in records.proto.
 inline std::optional<Wrapping> wrapping_of(std::string_view wrapped) {
-  if (wrapped.size() < 2) return std::nullopt;
-  if (wrapped[0] == kWrappedByTenant) {
-    const std::size_t length = static_cast<unsigned char>(wrapped[1]);
-    if (length == 0 || wrapped.size() < 2 + length) return std::nullopt;
-    return Wrapping{wrapped.substr(2, length), 1, 2 + length};
-  }
   constexpr std::size_t kKeyIdBytes = 16;
   constexpr std::size_t kSealedAt = 1 + kKeyIdBytes + sizeof(std::uint32_t);
-  if ((wrapped[0] != kWrappedById && wrapped[0] != kWrappedForOneBucket) || wrapped.size() < kSealedAt) return std::nullopt;
+  if (wrapped.size() < kSealedAt || (wrapped[0] != kWrappedById && wrapped[0] != kWrappedForOneBucket)) return std::nullopt;
   return Wrapping{wrapped.substr(1, kKeyIdBytes), load_le<std::uint32_t>(wrapped.data() + 1 + kKeyIdBytes), kSealedAt};
 }
 

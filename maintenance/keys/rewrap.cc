@@ -191,15 +191,10 @@ task<Result<void>> Rewrapper::walk_group(Context ctx, metadata::GroupId group, V
 task<Result<void>> Rewrapper::fence(Context ctx, const Versions& versions) {
   metadata::Command command;
   auto& fences = *command.mutable_fence_keys()->mutable_fences();
-  const auto refuse_up_to = [&fences](std::string_view key, std::uint32_t version) {
-    auto& added = *fences.Add();
-    added.set_key(std::string(key));
-    added.set_oldest(version + 1);
-  };
   for (const auto& by : versions) {
-    refuse_up_to(by.key.raw(), by.version);
-    const KnownKeyPtr known = keys_.known()->find(by.key);
-    if (known && known->record.before_ids()) refuse_up_to(known->record.tenant(), by.version);
+    auto& added = *fences.Add();
+    added.set_key(std::string(by.key.raw()));
+    added.set_oldest(by.version + 1);
     if (fences.size() < kKeysAtOnce && by != *versions.rbegin()) continue;
     CO_CHECK(co_await commit_everywhere(ctx, command));
     fences.Clear();

@@ -14,7 +14,7 @@ constexpr std::uint32_t kRecordVersion = 1;
 constexpr std::size_t kMembersHeaderSize = 16;
 constexpr std::size_t kMembersFixedSize = 16 + 8 + 8 + 8;
 constexpr std::size_t kMembersMax = 1024;
-// 1: without branches, and still written where there are none. 2: branches without what was committed before them.
+// A list without branches has version 1.
 constexpr std::uint32_t kMembersVersion = 3;
 constexpr std::size_t kBranchSize = 16 + 8 + 8;
 
@@ -25,13 +25,12 @@ std::uint32_t checksum(const LogId& log, std::string_view bytes) {
 Result<std::vector<LogBranch>> decode_branches(std::string_view fields, std::uint32_t version) {
   std::vector<LogBranch> branches;
   if (version == 1 && fields.empty()) return branches;
-  const std::size_t size = version == 2 ? kBranchSize - 8 : kBranchSize;
-  const std::uint64_t count = version > 1 && fields.size() >= 8 ? load_le<std::uint64_t>(fields.data()) : 0;
-  if (count == 0 || count > kLogBranchesMax || fields.size() != 8 + count * size) {
+  const std::uint64_t count = version == kMembersVersion && fields.size() >= 8 ? load_le<std::uint64_t>(fields.data()) : 0;
+  if (count == 0 || count > kLogBranchesMax || fields.size() != 8 + count * kBranchSize) {
     return Error(Errc::corrupt, "the list of log replicas is damaged");
   }
-  for (fields.remove_prefix(8); !fields.empty(); fields.remove_prefix(size)) {
-    const std::uint64_t committed = version == 2 ? 0 : load_le<std::uint64_t>(fields.data() + 24);
+  for (fields.remove_prefix(8); !fields.empty(); fields.remove_prefix(kBranchSize)) {
+    const std::uint64_t committed = load_le<std::uint64_t>(fields.data() + 24);
     branches.push_back({*LogId::from_raw(fields.substr(0, 16)), load_le<std::uint64_t>(fields.data() + 16), committed});
   }
   return branches;

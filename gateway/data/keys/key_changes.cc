@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <cctype>
 
-#include "common/log.h"
 #include "common/text.h"
 #include "gateway/data/keys/key_edits.h"
 #include "gateway/data/keys/keys.h"
@@ -18,8 +17,6 @@ constexpr std::size_t kNameMax = 255;
 constexpr int kRecordsAtOnce = 100;  // in one change
 constexpr int kVersionsMax = 16;  // at a time
 constexpr int kVersionsKept = 1000;  // that are remembered, with those that were destroyed
-
-std::string purpose_before_ids(const std::string& tenant) { return "gabion tenant key " + tenant; }
 
 Error too_fast() { return {Errc::unavailable, "too many concurrent key changes: try again"}; }
 
@@ -57,7 +54,6 @@ KeyVersion KeyStore::new_version(const KeyId& id, std::uint32_t number, const Se
 }
 
 task<Result<void>> KeyStore::wrap_keys_anew(Context ctx) {
-  CO_CHECK(co_await take_over(ctx));  // keys of before they had records
   CO_CHECK(co_await catch_up(ctx));
   const auto known = known_.load();
   for (const auto& [id, key] : known->keys) {
@@ -136,7 +132,6 @@ task<Result<bool>> KeyStore::add(Context ctx, std::uint64_t made, KeyRecord key)
 task<Result<KnownKeyPtr>> KeyStore::create(Context ctx, std::string tenant, std::string name) {
   if (tenant.empty() || tenant.size() > kNameMax) co_return Error(Errc::invalid, "a tenant's name has 1 to 255 bytes");
   CO_CHECK(check_name(name));
-  if (name.empty()) CO_CHECK(co_await take_over(ctx));
   const KeyId id = KeyId::random(rng_);
   KeyRecord key;
   key.set_id(std::string(id.raw()));
@@ -313,47 +308,6 @@ task<Result<KnownKeyPtr>> KeyStore::rotate(Context ctx, KeyId id, Rotation rotat
     return {};
   };
   co_return co_await change(ctx, id, edit);
-}
-
-// --- Keys of before they had records ---
-
-task<Result<void>> KeyStore::take_over(Context ctx, metadata::WrappedKey old) {
-  auto opened = unwrap_key(master_, old.wrapped(), purpose_before_ids(old.name()));
-  if (!opened) {
-    co_return Error(Errc::denied,
-                    fmt::format("the key of tenant '{}' was not wrapped by this master key: is it the right one?", old.name()));
-  }
-  const KeyId id = KeyId::random(rng_);
-  KeyRecord key;
-  key.set_id(std::string(id.raw()));
-  key.set_tenant(old.name());
-  key.set_created_us(clock_.wall());
-  key.set_before_ids(true);
-  *key.add_versions() = new_version(id, 1, *opened);
-  for (int attempt = 0; attempt < kAttempts; ++attempt) {
-    CO_CHECK(co_await catch_up(ctx));
-    const auto known = known_.load();
-    if (known->before_ids(old.name())) co_return Result<void>();
-    CO_CHECK(co_await add(ctx, known->made, key));
-  }
-  co_return too_fast();
-}
-
-task<Result<void>> KeyStore::take_over(Context ctx) {
-  for (int attempt = 0; attempt < kAttempts; ++attempt) {
-    CO_TRY(auto current, co_await metadata_.cluster_state(ctx));
-    if (current.state.tenant_keys_size() == 0) co_return Result<void>();
-    for (const metadata::WrappedKey& old : current.state.tenant_keys()) CO_CHECK(co_await take_over(ctx, old));
-    metadata::Command command;
-    auto& set = *command.mutable_set_cluster_state();
-    current.state.clear_tenant_keys();
-    *set.mutable_state() = std::move(current.state);
-    set.set_expected_version(current.version);
-    // The next round reads what was committed, by us or by another who was faster.
-    CO_CHECK(co_await metadata_.commit(ctx, std::move(command)));
-    LOG(info, "keys", "the keys of tenants have moved into the key store");
-  }
-  co_return too_fast();
 }
 
 }  // namespace gabion::gateway::data

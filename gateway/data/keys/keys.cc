@@ -23,8 +23,7 @@ Error malformed() { return {Errc::corrupt, "a wrapped data key is malformed or o
 }  // namespace
 
 struct KeyStore::DataKeyRef {
-  KeyId key;           // zero: `tenant` says whose it is
-  std::string tenant;
+  KeyId key;
   std::uint32_t version = 1;
   std::size_t sealed = 0;  // where the sealed key begins
 };
@@ -88,14 +87,7 @@ bool KeyStore::take(const metadata::RecordPosition& since, const metadata::Recor
 Result<KeyStore::DataKeyRef> KeyStore::parse(std::string_view wrapped) {
   const auto by = metadata::wrapping_of(wrapped);
   if (!by) return malformed();
-  DataKeyRef out;
-  out.version = by->version;
-  out.sealed = by->sealed;
-  if (wrapped[0] == metadata::kWrappedByTenant) {
-    out.tenant = by->key;
-    return out;
-  }
-  out.key = *KeyId::from_raw(by->key);
+  const DataKeyRef out{*KeyId::from_raw(by->key), by->version, by->sealed};
   if (out.key.is_zero()) return malformed();
   return out;
 }
@@ -109,20 +101,15 @@ std::string KeyStore::wrap_data_key(const KnownKey& by, const SecretKey& key) co
   return out + wrap_key(by.versions.at(version), key, kDataKeyPurpose, rng_);
 }
 
-KnownKeyPtr KeyStore::look_up(const KnownKeys& known, const DataKeyRef& wanted) {
-  return wanted.key.is_zero() ? known.before_ids(wanted.tenant) : known.find(wanted.key);
-}
-
 // One that is not known here may have been made just now.
 task<Result<KnownKeyPtr>> KeyStore::find(Context ctx, DataKeyRef wanted, Use use) {
   if (use == Use::clients && is_stale()) CO_CHECK(co_await catch_up(ctx));
   auto known = known_.load();
-  KnownKeyPtr key = look_up(*known, wanted);
+  KnownKeyPtr key = known->find(wanted.key);
   if (!key || find_version(key->record, wanted.version) == nullptr) {
     CO_CHECK(co_await catch_up(ctx));
-    if (wanted.key.is_zero() && !look_up(*known_.load(), wanted)) CO_CHECK(co_await take_over(ctx));
     known = known_.load();
-    key = look_up(*known, wanted);
+    key = known->find(wanted.key);
   }
   if (!key || find_version(key->record, wanted.version) == nullptr) {
     co_return Error(Errc::unavailable, "a data key is wrapped by a key that the key store does not know");
@@ -158,8 +145,8 @@ task<Result<KeyStore::DataKey>> KeyStore::new_data_key(Context ctx, std::string 
 }
 
 task<Result<KeyStore::DataKey>> KeyStore::new_data_key_beside(Context ctx, std::string wrapped) {
-  CO_TRY(DataKeyRef wanted, parse(wrapped));
-  CO_TRY(const KnownKeyPtr by, co_await find(ctx, std::move(wanted), Use::clients));
+  CO_TRY(const DataKeyRef wanted, parse(wrapped));
+  CO_TRY(const KnownKeyPtr by, co_await find(ctx, wanted, Use::clients));
   if (!by->versions.contains(by->newest())) {
     co_return Error(Errc::unavailable, "the newest version of a key cannot be opened here");
   }
@@ -175,7 +162,7 @@ task<Result<SecretKey>> KeyStore::fingerprint_secret(Context ctx, std::string na
 task<Result<std::string>> KeyStore::wrap_anew(Context ctx, DataKey key) {
   CO_CHECK(co_await check(ctx, key.wrapped));
   CO_TRY(const DataKeyRef wanted, parse(key.wrapped));
-  const KnownKeyPtr by = look_up(*known_.load(), wanted);
+  const KnownKeyPtr by = known_.load()->find(wanted.key);
   if (by && wanted.version == by->newest()) co_return std::move(key.wrapped);
   if (by && by->versions.contains(by->newest())) co_return wrap_data_key(*by, key.key);
   co_return Error(Errc::unavailable, "the newest version of a key cannot be opened here");
@@ -195,11 +182,9 @@ task<Result<std::optional<std::string>>> KeyStore::wrap_for_others(Context ctx, 
 }
 
 task<Result<SecretKey>> KeyStore::open_data_key(Context ctx, std::string wrapped, Use use) {
-  CO_TRY(DataKeyRef wanted, parse(wrapped));
-  const std::uint32_t version = wanted.version;
-  const std::size_t sealed = wanted.sealed;
-  CO_TRY(const KnownKeyPtr by, co_await find(ctx, std::move(wanted), use));
-  co_return unwrap_key(by->versions.at(version), std::string_view(wrapped).substr(sealed), kDataKeyPurpose);
+  CO_TRY(const DataKeyRef wanted, parse(wrapped));
+  CO_TRY(const KnownKeyPtr by, co_await find(ctx, wanted, use));
+  co_return unwrap_key(by->versions.at(wanted.version), std::string_view(wrapped).substr(wanted.sealed), kDataKeyPurpose);
 }
 
 // Not by the version: it may be destroyed once everything is wrapped by a newer one.
@@ -207,7 +192,7 @@ task<Result<void>> KeyStore::check(Context ctx, std::string wrapped) {
   CO_TRY(const DataKeyRef wanted, parse(wrapped));
   if (is_stale()) CO_CHECK(co_await catch_up(ctx));
   const auto known = known_.load();
-  const KnownKeyPtr key = look_up(*known, wanted);
+  const KnownKeyPtr key = known->find(wanted.key);
   if (!key) co_return Error(Errc::unavailable, "a data key is wrapped by a key that the key store does not know");
   co_return known->check_enabled(*key);
 }
@@ -216,7 +201,7 @@ bool KeyStore::is_destroyed(std::string_view wrapped) const {
   const auto wanted = parse(wrapped);
   if (!wanted) return false;
   const auto known = known_.load();
-  const KnownKeyPtr key = look_up(*known, *wanted);
+  const KnownKeyPtr key = known->find(wanted->key);
   if (!key) return false;
   const KnownKeyPtr above = known->above(*key);
   return key->record.state() == KEY_DESTROYED || (above && above->record.state() == KEY_DESTROYED);
@@ -224,9 +209,9 @@ bool KeyStore::is_destroyed(std::string_view wrapped) const {
 
 Result<std::string> KeyStore::rewrap(std::string_view wrapped) const {
   TRY(const DataKeyRef wanted, parse(wrapped));
-  const KnownKeyPtr by = look_up(*known_.load(), wanted);
+  const KnownKeyPtr by = known_.load()->find(wanted.key);
   if (!by) return Error(Errc::unavailable, "a data key is wrapped by a key that the key store does not know");
-  if ((wanted.version == by->newest() && !wanted.key.is_zero()) || is_destroyed(wrapped)) return std::string();
+  if (wanted.version == by->newest() || is_destroyed(wrapped)) return std::string();
   const auto version = by->versions.find(wanted.version);
   if (version == by->versions.end() || !by->versions.contains(by->newest())) {
     return Error(Errc::denied, fmt::format("the key '{}' was not wrapped by this master key", name_of(by->record)));
@@ -237,7 +222,7 @@ Result<std::string> KeyStore::rewrap(std::string_view wrapped) const {
 
 std::optional<KeyStore::WrappedBy> KeyStore::wrapped_by(std::string_view wrapped) const {
   const auto wanted = parse(wrapped);
-  const KnownKeyPtr key = wanted ? look_up(*known_.load(), *wanted) : nullptr;
+  const KnownKeyPtr key = wanted ? known_.load()->find(wanted->key) : nullptr;
   if (!key) return std::nullopt;
   return WrappedBy{key->id, wanted->version};
 }

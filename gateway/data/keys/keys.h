@@ -8,7 +8,6 @@
 // A wrapped data key names what it is wrapped by, so that a manifest shared between tenants stays readable:
 //   u8 2 | 16 bytes of the key's id | u32 (little-endian) its version | 60 bytes of wrap_key(version, data key)
 //   u8 3 | the same, where the key is that of a bucket: see metadata/wrapped_keys.h
-//   u8 1 | u8 length of the tenant's name | name | 60 bytes: of before keys had ids
 //
 // Thread-safe, but for start() and stop(). `metadata`, `clock` and `rng` outlive it.
 #pragma once
@@ -111,7 +110,6 @@ class KeyStore final : public Periodic {
  private:
   struct DataKeyRef;
   static Result<DataKeyRef> parse(std::string_view wrapped);
-  static KnownKeyPtr look_up(const KnownKeys& known, const DataKeyRef& wanted);
   std::string wrap_data_key(const KnownKey& by, const SecretKey& key) const;
   task<DataKey> draw_data_key(Context ctx, KnownKeyPtr by);
   task<Result<KnownKeyPtr>> find(Context ctx, DataKeyRef wanted, Use use);
@@ -132,9 +130,6 @@ class KeyStore final : public Periodic {
   task<Result<bool>> commit(Context ctx, metadata::ChangeRecords change);
   task<Result<bool>> add(Context ctx, std::uint64_t made, KeyRecord key);
   std::uint32_t version_above(const KeyRecord& key) const;  // the newest one of the key above it that it has to follow
-  // Keys of before they had records move there from the cluster's state.
-  task<Result<void>> take_over(Context ctx);
-  task<Result<void>> take_over(Context ctx, metadata::WrappedKey old);
 
   const MasterKeys master_;
   metadata::Metadata& metadata_;

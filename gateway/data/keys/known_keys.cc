@@ -76,7 +76,6 @@ std::string material_purpose(const KeyId& id, std::uint32_t version) {
 
 KnownKeyPtr KnownKeys::find(const KeyId& id) const { return at(keys, id); }
 KnownKeyPtr KnownKeys::named(std::string_view name) const { return at(names_, name); }
-KnownKeyPtr KnownKeys::before_ids(std::string_view tenant) const { return at(before_ids_, tenant); }
 
 KnownKeyPtr KnownKeys::above(const KnownKey& key) const {
   const auto id = KeyId::from_raw(key.record.above());
@@ -147,9 +146,7 @@ void KnownKeys::take(const metadata::Record& record, const MasterKeys& master) {
 
 void KnownKeys::index() {
   names_.clear();
-  before_ids_.clear();
   for (const auto& [id, key] : keys) {
-    if (key->record.before_ids()) before_ids_[key->record.tenant()] = key;
     KnownKeyPtr& named = names_[name_of(key->record)];
     const auto rank = [](const KnownKey& of) { return std::pair(of.record.state() != KEY_DESTROYED, of.record.created_us()); };
     if (!named || rank(*key) > rank(*named)) named = key;

@@ -60,7 +60,6 @@ std::string material_purpose(const KeyId& id, std::uint32_t version);
 struct KnownKeys {
   KnownKeyPtr find(const KeyId& id) const;            // nullptr: there is none, as the next two
   KnownKeyPtr named(std::string_view name) const;     // one that is destroyed only where no other has the name
-  KnownKeyPtr before_ids(std::string_view tenant) const;
   KnownKeyPtr above(const KnownKey& key) const;
   // denied, with a text for clients, unless the key, and the one above it, is enabled.
   Result<void> check_enabled(const KnownKey& key) const;
@@ -81,7 +80,7 @@ struct KnownKeys {
 
  private:
   void take_key(const metadata::Record& record, const MasterKeys& master);
-  std::map<std::string, KnownKeyPtr, std::less<>> names_, before_ids_;
+  std::map<std::string, KnownKeyPtr, std::less<>> names_;
   std::map<KeyId, std::uint64_t> destruction_revisions_;
 };
 

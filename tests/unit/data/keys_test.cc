@@ -151,28 +151,6 @@ TEST_CASE("two who make the tenant's key at once end with the same one") {
   CHECK(w.keys.known()->keys.size() == 1);
 }
 
-TEST_CASE("keys of before the key store move there, and open what they did") {
-  KeyWorld w;
-  const SecretKey tenant = SecretKey::random(w.world.rng()), data = SecretKey::random(w.world.rng());
-  auto state = w.world.run(w.metadata.cluster_state(Context()));
-  metadata::Command set;
-  set.mutable_set_cluster_state()->set_expected_version(state->version);
-  auto& old = *set.mutable_set_cluster_state()->mutable_state()->add_tenant_keys();
-  old.set_name("acme");
-  old.set_wrapped(wrap_key(w.master, tenant, "gabion tenant key acme", w.world.rng()));
-  REQUIRE(w.world.run(w.metadata.commit(Context(), set)).has_value());
-  const KeyStore::DataKey made{data, std::string("\x01\x04") + "acme" + wrap_key(tenant, data, "gabion data key", w.world.rng())};
-  CHECK(w.opens(w.elsewhere, made));
-  CHECK(w.world.run(w.metadata.cluster_state(Context()))->state.tenant_keys_size() == 0);
-  const auto fresh = w.make("acme");
-  CHECK(w.keys.known()->keys.size() == 1);
-  CHECK(w.opens(w.keys, made));
-  KeyStore::DataKey anew = made;
-  anew.wrapped = w.keys.rewrap(made.wrapped).value();
-  CHECK(anew.wrapped[0] == fresh.wrapped[0]);
-  CHECK(w.opens(w.keys, anew));
-}
-
 TEST_CASE("malformed wrapped keys and names are errors") {
   KeyWorld w;
   const auto made = w.make("default");

@@ -13,10 +13,10 @@ std::string under_version(std::uint32_t version, std::string_view key = kFencedK
   return kind + std::string(key) + number + "sealed";
 }
 
-Command fence_before(std::uint32_t oldest, std::string_view key = kFencedKey) {
+Command fence_before(std::uint32_t oldest) {
   Command command;
   FenceKeys::Fence& fence = *command.mutable_fence_keys()->add_fences();
-  fence.set_key(std::string(key));
+  fence.set_key(std::string(kFencedKey));
   fence.set_oldest(oldest);
   return command;
 }
@@ -110,7 +110,6 @@ TEST_CASE("the fence of a key never goes back, and holds on both sides of a spli
   root.apply(create_bucket("b"));
   root.apply(fence_before(3));
   root.apply(fence_before(2));
-  root.apply(fence_before(2, "acme"));
   GroupMachine child = root.split(1, keys::rows_from(1, "m"));
   REQUIRE(child.outcome(open_bucket(1, 99)) == APPLIED);
   for (GroupMachine* group : {&root, &child}) {
@@ -119,7 +118,6 @@ TEST_CASE("the fence of a key never goes back, and holds on both sides of a spli
     const std::string key = group == &root ? "a" : "x";
     CHECK(group->outcome(put_wrapped(key, under_version(2))) == STALE);
     CHECK(group->outcome(put_wrapped(key, under_version(2, kFencedKey, kWrappedForOneBucket))) == STALE);
-    CHECK(group->outcome(put_wrapped(key, std::string{kWrappedByTenant, 4} + "acme, sealed")) == STALE);
     CHECK(group->outcome(put_wrapped(key + "1", under_version(3))) == APPLIED);
     CHECK(group->outcome(put_wrapped(key + "2", under_version(1, "another key's id"))) == APPLIED);
   }

@@ -1,8 +1,5 @@
 #include <catch2/catch_test_macros.hpp>
 
-#include <cstring>
-
-#include "common/crypto/crc.h"
 #include "metadata/log/log_merge.h"
 
 namespace gabion::metadata {
@@ -103,18 +100,6 @@ TEST_CASE("the list of members is read as it was written, and not when a bit of 
       CHECK(!decode_members(whole.substr(0, at)).has_value());
     }
   }
-}
-
-TEST_CASE("a list of members whose branches do not say what was committed before them is read") {
-  Members members;
-  members.branches = {{log_id(5), 3, 20}};
-  std::string content = encode_members(members);
-  content.resize(content.size() - 8);
-  const auto patch = [&content](std::size_t at, std::uint32_t value) { std::memcpy(content.data() + at, &value, sizeof value); };
-  patch(4, 2);
-  patch(8, static_cast<std::uint32_t>(content.size() - 16));
-  patch(12, crc32c(0, as_bytes(std::string_view(content).substr(16))));
-  CHECK(decode_members(content).value().branches == std::vector<LogBranch>{{log_id(5), 3, 0}});
 }
 
 TEST_CASE("members are continued by those who took over from them, and by nobody else") {
