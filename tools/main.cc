@@ -204,10 +204,12 @@ int main(int argc, char** argv) {
   app.set_version_flag("-v,--version", GABION_VERSION);
   app.require_subcommand(1);
   std::function<int()> run;
+  // Defining the flags of the server's settings takes a quarter of the program's start, and scripts call `gabion admin` often.
+  const bool needs_settings = argc < 2 || std::string_view(argv[1]) != "admin";
 
   ConfigFlags serve_flags;
   CLI::App* serve_command = app.add_subcommand("serve", "Run a server on local drives");
-  serve_flags.add_to(*serve_command);
+  if (needs_settings) serve_flags.add_to(*serve_command);
   serve_command->footer(
       "Examples:\n"
       "  gabion serve /srv/gabion                  one drive\n"
@@ -218,7 +220,9 @@ int main(int argc, char** argv) {
   serve_command->callback([&] { run = [&] { return serve(serve_flags); }; });
 
   gabion::serve::MinioFlags minio;
-  add_server_command(app, minio, serve_flags)->callback([&] { run = [&] { return serve_as_minio(minio, serve_flags); }; });
+  if (needs_settings) {
+    add_server_command(app, minio, serve_flags)->callback([&] { run = [&] { return serve_as_minio(minio, serve_flags); }; });
+  }
 
   ConfigFlags recover_flags;
   std::vector<std::string> lost;
@@ -242,7 +246,7 @@ int main(int argc, char** argv) {
     };
   });
   config_command->require_subcommand(1);
-  config_flags.add_to(*show_command);
+  if (needs_settings) config_flags.add_to(*show_command);
   show_command->callback([&] { run = [&] { return show_config(config_flags); }; });
 
   gabion::admin::add_admin_command(
