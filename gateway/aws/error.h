@@ -105,7 +105,6 @@ inline constexpr ErrorCode kMethodNotAllowed{"MethodNotAllowed", 405,
     "The specified method is not allowed against this resource."};
 inline constexpr ErrorCode kMissingContentLength{"MissingContentLength", 411,
     "You must provide the Content-Length HTTP header."};
-inline constexpr ErrorCode kMissingRequestBodyError{"MissingRequestBodyError", 400, "Request Body is empty"};
 inline constexpr ErrorCode kNoSuchBucket{"NoSuchBucket", 404, "The specified bucket does not exist"};
 inline constexpr ErrorCode kNoSuchKey{"NoSuchKey", 404, "The specified key does not exist."};
 inline constexpr ErrorCode kNoSuchUpload{"NoSuchUpload", 404,
@@ -116,8 +115,6 @@ inline constexpr ErrorCode kNotImplemented{"NotImplemented", 501,
     "A header or query you provided implies functionality that is not implemented."};
 inline constexpr ErrorCode kPreconditionFailed{"PreconditionFailed", 412,
     "At least one of the pre-conditions you specified did not hold"};
-inline constexpr ErrorCode kRequestHeaderSectionTooLarge{"RequestHeaderSectionTooLarge", 400,
-    "Your request header section exceeds the maximum allowed size."};
 inline constexpr ErrorCode kRequestTimeTooSkewed{"RequestTimeTooSkewed", 403,
     "The difference between the request time and the current time is too large."};
 inline constexpr ErrorCode kRequestTimeout{"RequestTimeout", 400,

@@ -26,13 +26,11 @@ metadata::Metadata::UsagePosition just_before(metadata::BucketId bucket) { retur
 }  // namespace
 
 task<Result<bool>> GroupUsage::refresh(Context ctx, metadata::Metadata& metadata) {
-  // If this call fails, everything is read.
-  const auto changed = co_await metadata.changed_buckets(ctx, group_, position_);
-  const bool known = changed && changed->known;
+  CO_TRY(const auto changed, co_await metadata.changed_buckets(ctx, group_, position_));
   Buckets fresh;
-  if (known) {
+  if (changed.known) {
     std::vector<metadata::BucketId> wanted;
-    std::ranges::set_union(changed->buckets, dividing_, std::back_inserter(wanted));
+    std::ranges::set_union(changed.buckets, dividing_, std::back_inserter(wanted));
     CO_TRY(fresh, co_await read_some(ctx, metadata, wanted));
     for (const metadata::BucketId bucket : wanted) drop(bucket);
   } else {
@@ -40,8 +38,8 @@ task<Result<bool>> GroupUsage::refresh(Context ctx, metadata::Metadata& metadata
     clear();
   }
   take(std::move(fresh));
-  if (changed) position_ = changed->position;
-  co_return !known;
+  position_ = changed.position;
+  co_return !changed.known;
 }
 
 void GroupUsage::clear() {

@@ -159,14 +159,12 @@ task<Result<void>> Readings::refresh_for(Context ctx, std::set<SubjectPtr> subje
 }
 
 task<Result<void>> Readings::refresh_directory(Context ctx) {
-  // If this call fails, everything is read.
-  auto asked = co_await options_.metadata->directory_changes(ctx, directory_);
-  metadata::DirectoryChanges changes = asked ? *std::move(asked) : metadata::DirectoryChanges();
+  CO_TRY(metadata::DirectoryChanges changes, co_await options_.metadata->directory_changes(ctx, directory_));
   if (!changes.known) {
     CO_TRY(changes.changed, co_await options_.metadata->buckets(ctx));
   }
   tallies_.follow(changes);
-  directory_ = asked ? metadata::ChangePosition(changes.position) : std::nullopt;
+  directory_ = changes.position;
   co_return Result<void>();
 }
 

@@ -83,7 +83,7 @@ boost::json::object object_json(const EventSource& source, const metadata::Journ
   }
   if (name_of(entry).ends_with("DeleteMarkerCreated")) object["eTag"] = "d41d8cd98f00b204e9800998ecf8427e";  // the MD5 of nothing
   if (!entry.version_id().empty()) object["versionId"] = source.version_ids.text(entry.version_id());
-  object["sequencer"] = fmt::format("{:016X}", entry.order() != 0 ? entry.order() : entry.sequence());
+  object["sequencer"] = fmt::format("{:016X}", entry.order());
   return object;
 }
 

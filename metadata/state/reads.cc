@@ -145,12 +145,6 @@ Result<std::vector<BucketUsage>> usage(const KvStore& live, const Metadata::Usag
   const auto store = live.snapshot();
   const auto rows = store->iterate(Table::other, keys::successor(keys::all_usage()));
   TRY(const Row trims, store->get(Table::other, keys::trimming(), ReadMode::wait));
-  if (trims) {
-    TRY(const Row stored, store->get(Table::other, keys::totals(), ReadMode::wait));
-    TRY(const Totals totals, decode_totals(stored.value_or("")));
-    // A gateway of level 0 would take a dividing row for an exact one.
-    if (totals.level < kLevelPlacement) return Error(Errc::conflict, "the group is still removing keys that it lost in a split");
-  }
   for (rows->seek(keys::usage(after.bucket, after.writer)); rows->valid() && out.size() < limit; rows->next()) {
     const std::string_view row = rows->key().substr(1);
     const BucketId bucket = load_be64(row.data());
