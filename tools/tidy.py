@@ -19,6 +19,10 @@ TIDY_CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / 
 TIDY_FLAGS = ["-std=c++20", "-I.", "-I/usr/include/fuse3", "-DBOOST_ASIO_SEPARATE_COMPILATION", "-DBOOST_ASIO_NO_DEPRECATED",
               "-DBOOST_BEAST_SEPARATE_COMPILATION", "-DSPDLOG_COMPILED_LIB", "-DSPDLOG_FMT_EXTERNAL", '-DGABION_VERSION="0"',
               '-DGABION_SOURCE_DIR="."', "-w"]
+# These are many small units, which would each spend most of their time on the same headers.
+PRECOMPILED_FOR = ("tests/sim/", "tests/unit/")
+ALLOCATOR = Path(f"/usr/lib/{os.uname().machine}-linux-gnu/libjemalloc.so.2")
+ENVIRONMENT = {**os.environ, **({"LD_PRELOAD": str(ALLOCATOR), "MALLOC_CONF": "thp:always"} if ALLOCATOR.exists() else {})}
 INCLUDE = re.compile(r'^\s*#\s*include\s+"([^"]+)"', re.M)
 
 
@@ -63,6 +67,14 @@ def passed_mark(names: list[str], build: Path) -> Path:
     return TIDY_CACHE / hashlib.sha256(b"".join(digests)).hexdigest()
 
 
+def precompile(build: Path) -> bool:
+    """Writes BUILD/tidy/tests.pch with clang-tidy's own version of the compiler, and with the macro that clang-tidy defines."""
+    (build / "tidy").mkdir(exist_ok=True)
+    command = ["clang++-22", *TIDY_FLAGS, "-isystem", str(build / "generated"), "-DGABION_PLANTED_BUGS", "-Xclang",
+               "-setup-static-analyzer", "-fpch-instantiate-templates", "-xc++-header", "tests/support/pch.h"]
+    return subprocess.run([*command, "-o", str(build / "tidy/tests.pch")], env=ENVIRONMENT, check=False).returncode == 0
+
+
 def tidy_unit(names: list[str], build: Path) -> bool:
     """Checks files as one translation unit, since most of clang-tidy's time goes into the libraries' headers."""
     unit = build / "tidy" / (names[0].replace("/", "_") + ".cc")
@@ -83,9 +95,11 @@ def tidy_unit(names: list[str], build: Path) -> bool:
         flags += ["-idirafter", "/usr/lib/llvm-19/lib/clang/19/include"]  # for the headers of the compiler's libFuzzer
         # Catch2's macros name their argument twice, and a fixture that throws in its destructor should end the test.
         checks.append("--checks=-bugprone-use-after-move,-bugprone-exception-escape")
+    if names[0].startswith(PRECOMPILED_FOR):
+        flags += ["-include-pch", str(build / "tidy/tests.pch")]
     command = ["clang-tidy-22", "--quiet", "--config-file=.clang-tidy", "--warnings-as-errors=*", *checks,
                "--header-filter=(^|/)(" + "|".join(map(re.escape, names)) + ")$", str(unit), "--", *flags]
-    done = subprocess.run(command, check=False, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    done = subprocess.run(command, env=ENVIRONMENT, check=False, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     if done.returncode != 0:
         print(done.stdout, flush=True)
     return done.returncode == 0
@@ -108,6 +122,8 @@ def tidy(names: list[str], build: Path) -> bool:
             units[unit_of(files[0])][mark] = files
     print(f"clang-tidy: {sum(map(len, units.values()))} of {len(folders)} folders have changed", flush=True)
     TIDY_CACHE.mkdir(parents=True, exist_ok=True)
+    if any(name.startswith(PRECOMPILED_FOR) for name in units) and not precompile(build):
+        return False
 
     def check(unit: dict[Path, list[str]]) -> bool:
         if not tidy_unit(sorted(name for files in unit.values() for name in files), build):
@@ -117,4 +133,5 @@ def tidy(names: list[str], build: Path) -> bool:
         return True
 
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        return all(list(pool.map(check, units.values())))
+        largest_first = sorted(units.values(), key=lambda unit: -sum(map(len, unit.values())))
+        return all(list(pool.map(check, largest_first)))
