@@ -34,8 +34,11 @@ def main(folder: Path) -> int:
         for case in results[result]:
             reasons = "; ".join(dict.fromkeys(lines_after(prefix, case))) or f"it ended after {float(case.attrib['time']):.0f} s; see above"
             print(f"{result.capitalize()}: {case.get('name')}: {reasons[:400]}")
+    counts = [f"{len(results[result])} {result}" for result in ("passed", "failed", "skipped")]
+    if (left_out := folder / "left-out.txt").exists():
+        counts.append(f"{len(left_out.read_text().split())} left out")
     if cases:
-        print(", ".join(f"{len(results[result])} {result}" for result in ("passed", "failed", "skipped")))
+        print(", ".join(counts))
     return 1 if results["failed"] else 0
 
 

@@ -41,7 +41,7 @@ jobs:
         run: chown root:root "$GITHUB_WORKSPACE" "$HOME"
       - uses: actions/checkout@v6
         with:
-          fetch-depth: 0 # earlier releases are built from the history
+          fetch-depth: 0 # the previous release is built from the history, and CI compares with an earlier commit
           persist-credentials: false
 
       # A runner guarantees only 14 GB.
@@ -75,6 +75,9 @@ jobs:
       - name: Test
         env:
           PART: ${{ inputs.part }}
+          # These choose the rotating scripts. Each run takes the next share.
+          GABION_BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
+          GABION_SHARE: ${{ github.run_number }}
         run: .ci/run ${PART:+--full "$PART"}
       - name: Save the results of the compiler and clang-tidy
         if: ${{ !cancelled() && github.event_name == 'push' && steps.cache.outcome == 'success' }}

@@ -1,12 +1,17 @@
 """Every test is run by some command: a script is in tests/scripts.txt, a module is imported, a browser script is started, and a
 C++ source is in its folder's CMakeLists.txt. Fails with every file that is not, with every wrong line of scripts.txt, with
-every integration script outside a feature's folder, and with every difference between tests/support and its README."""
+every integration script outside a feature's folder, with every difference between tests/support and its README, and with every
+wrong or missing line of tests/features.txt."""
 
 import pathlib
 import re
 import sys
 
-SUITES = ("quick", "ci", "third", "slow", "full")
+sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[2] / folder) for folder in ("tools", "tests/support")]
+import rotation
+from sources import PRODUCT
+
+SUITES = ("quick", "ci", "medium", "slow", "full")
 OPTION = re.compile(r"alone$|lock=.|timeout=\d+$")
 IS_SCRIPT = re.compile(r"^(if __name__ == .__main__.:|run_(engine_)?test\(|client_test\()", re.M)
 IMPORT = re.compile(r"^\s*(?:from|import) (\w+)", re.M)
@@ -20,8 +25,8 @@ def default_script(tests, name):
 
 
 def read_table(tests, problems):
-    """The scripts that the table runs."""
-    names, scripts = set(), set()
+    """The script that each test of the table runs."""
+    scripts = {}
     for number, line in enumerate((tests / "scripts.txt").read_text().splitlines(), 1):
         if not line or line.startswith("#"):
             continue
@@ -29,17 +34,16 @@ def read_table(tests, problems):
         if len(words) < 3 or words[1] not in SUITES or not re.fullmatch(r"\d+|-", words[2]):
             problems.append(f"{where}: expected a name, a suite ({', '.join(SUITES)}), and seconds or -")
             continue
-        if words[1] in ("third", "slow") and words[2] == "-":
+        if words[1] in ("medium", "slow") and words[2] == "-":
             problems.append(f"{where}: a script of the suite {words[1]} needs its seconds")
         script = next((word for word in words[3:] if not OPTION.match(word)), default_script(tests, words[0]))
-        if words[0] in names:
+        if words[0] in scripts:
             problems.append(f"{where}: {words[0]} is listed twice")
         if not (tests / script).is_file():
             problems.append(f"{where}: tests/{script} does not exist")
         elif not IS_SCRIPT.search((tests / script).read_text()):
             problems.append(f"{where}: tests/{script} runs nothing when it is started")
-        names.add(words[0])
-        scripts.add(script)
+        scripts[words[0]] = script
     return scripts
 
 
@@ -111,12 +115,27 @@ def support_index_errors(support):
         yield f"tests/support/README.md: {name} does not exist"
 
 
+def feature_errors(root, scripts):
+    features = rotation.read_features(root)
+    for path, words in features.items():
+        if not (root / path).exists():
+            yield f"{rotation.FEATURES}: {path} does not exist"
+        for word in words:
+            if not any(rotation.is_selected(word, name, script) for name, script in scripts.items()):
+                yield f"{rotation.FEATURES}: {word} selects no script"
+    sources = (path for top in (*PRODUCT, "web/src") for kind in ("cc", "ts", "tsx") for path in (root / top).rglob(f"*.{kind}"))
+    for folder in sorted({path.parent.relative_to(root) for path in sources}):
+        if not rotation.feature_of(folder, features):
+            yield f"{folder}: name its scripts in {rotation.FEATURES}"
+
+
 def main(root):
     tests, problems = root / "tests", []
-    registered = read_table(tests, problems)
+    scripts = read_table(tests, problems)
+    registered = set(scripts.values())
     problems += [*unregistered_scripts(tests, registered), *stray_programs(tests, registered), *unused_browser_scripts(tests)]
     problems += [*misplaced_integration_scripts(tests), *unopened_drive_sets(tests), *unbuilt_sources(tests)]
-    problems += support_index_errors(tests / "support")
+    problems += [*support_index_errors(tests / "support"), *feature_errors(root, scripts)]
     print("\n".join(problems) if problems else "every test is registered")
     return 1 if problems else 0
 

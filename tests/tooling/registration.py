@@ -1,5 +1,5 @@
-"""The lint finds tests that no command runs and a stale index of tests/support, and the seed of the fault tests follows the
-product's sources alone."""
+"""The lint finds tests that no command runs, a stale index of tests/support and a stale table of features, and the seed of the
+fault tests follows the product's sources alone."""
 
 import sys
 
@@ -13,9 +13,9 @@ LINT = (sys.executable, "tests/lint/registered.py", ".")
 
 
 def unregistered_tests(checkout):
-    checkout.copy(LINT[1])
+    checkout.copy(LINT[1], "tests/support/sources.py")
     checkout.write("tests/scripts.txt", TABLE)
-    checkout.write("tests/support/README.md", "| `outcome.py` | Checks |\n")
+    checkout.write("tests/support/README.md", "| `outcome.py` | Checks |\n| `sources.py` | A seed |\n")
     checkout.write("tests/fault/known.py", SCRIPT)
     checkout.write("tests/fault/shared.py", "")
     checkout.write("tests/unit/ring/CMakeLists.txt", "gabion_test(ring_test unit SOURCES old_ring_test.cc)  # ring_test.cc\n")
@@ -50,7 +50,16 @@ def support_index(checkout):
     checkout.write("tests/support/fakes/drive.h", "")
     checkout.write("tests/support/README.md", "| `gone.py` | Unlike `outcome.py` |\n")
     checkout.run(*LINT, fails=True, says=["support/fakes: add it", "support/outcome.py: add it", "gone.py does not exist"])
-    checkout.write("tests/support/README.md", "| `outcome.py` | Checks |\n| `fakes/` | Fakes |\n")
+    checkout.write("tests/support/README.md", "| `outcome.py` | Checks |\n| `sources.py` | A seed |\n| `fakes/` | Fakes |\n")
+    checkout.run(*LINT)
+
+
+def features(checkout):
+    checkout.write("gateway/s3/copy.cc", "")
+    checkout.write("tests/features.txt", "gateway/gone fault\ngateway/s3/copy.cc swift fault.gone\n")
+    says = ["gateway/gone does not exist", "swift selects no", "fault.gone selects no", "gateway/s3: name its scripts"]
+    checkout.run(*LINT, fails=True, says=says)
+    checkout.write("tests/features.txt", "gateway s3 fault.kn\n")
     checkout.run(*LINT)
 
 
@@ -70,6 +79,7 @@ def body(directory):
     unregistered_tests(checkout)
     integration_folders(checkout)
     support_index(checkout)
+    features(checkout)
     seeds(checkout)
 
 

@@ -61,7 +61,8 @@ def body(directory):
                               ("main.cc", "no C++", "lint and build"), ("tools/lint", FAILS, "lint and build")):
         intact = (checkout.root / name).read_text()
         checkout.write(name, text)
-        check(not test(fails=True, says=[f"Summary FAILED: {stage}"]), f"a test ran after the stage {stage!r} had failed")
+        check(not test(fails=True, says=[f"Summary FAILED: {stage} The run ended early"]),
+              f"a test ran after the stage {stage!r} had failed")
         checkout.write(name, intact)
 
 
