@@ -121,8 +121,7 @@ bool Registry::is_blamed(NodeId node) const {
 // Unlimited for a node that is silent: only its peers know of it.
 Duration Registry::running_time(NodeId node) const {
   if (!up(node)) return Duration::max();
-  const Heard& heard = heard_.at(node);
-  return heard.last.has_links() ? reported_span(heard.last.links().running_ms()) : clock_.now() - heard.up_since;
+  return reported_span(heard_.at(node).last.links().running_ms());
 }
 
 // A probe says nothing about the link while one of its ends does not run.

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <iterator>
 
 #include "common/backoff.h"
 #include "common/check.h"
@@ -19,7 +18,6 @@ namespace {
 constexpr Duration kStoppingPatience = std::chrono::seconds(3);  // longer than an election
 constexpr Duration kFirstPause = std::chrono::milliseconds(10);
 constexpr Duration kLongestPause = std::chrono::milliseconds(200);
-constexpr std::size_t kBucketsPerPage = 5000;
 
 // Another member, or the same one a little later, may do better.
 bool passing(Errc code) {
@@ -192,16 +190,7 @@ task<Result<Bucket>> ClusterMetadata::bucket(Context ctx, std::string name) {
   return persist<Bucket>(ctx, Kind::read, [name = std::move(name)](Metadata& to, Context c) { return to.bucket(c, name); });
 }
 
-task<Result<std::vector<Bucket>>> ClusterMetadata::buckets(Context ctx) {
-  std::vector<Bucket> all;
-  for (std::string after;;) {
-    CO_TRY(BucketPage page, co_await bucket_page(ctx, after, kBucketsPerPage));
-    std::move(page.buckets.begin(), page.buckets.end(), std::back_inserter(all));
-    if (!page.more) co_return all;
-    if (all.empty() || all.back().name() <= after) co_return Error(Errc::corrupt, "a page of buckets does not advance");
-    after = all.back().name();
-  }
-}
+task<Result<std::vector<Bucket>>> ClusterMetadata::buckets(Context ctx) { return read_bucket_pages(*this, ctx); }
 
 task<Result<BucketPage>> ClusterMetadata::bucket_page(Context ctx, std::string after, std::size_t limit) {
   return persist<BucketPage>(ctx, Kind::read, [after = std::move(after), limit](Metadata& to, Context c) {

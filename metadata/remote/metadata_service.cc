@@ -69,7 +69,6 @@ task<Result<std::string>> MetadataService::read(Context ctx, Metadata& member, R
   switch (request.what_case()) {
     case ReadRequest::kBucket: co_return co_await encoded(member.bucket(ctx, request.bucket()));
     case ReadRequest::kBuckets: {
-      if (!request.has_bucket_page()) co_return co_await encoded(member.buckets(ctx));
       const auto& of = request.bucket_page();
       co_return co_await encoded(member.bucket_page(ctx, of.after(), limited(of.limit())));
     }

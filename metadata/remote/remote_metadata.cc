@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <iterator>
+
 #include "common/reasons.h"
 #include "metadata/block_index.pb.h"
 #include "metadata/remote/rpc_values.h"
@@ -57,11 +60,19 @@ task<Result<Bucket>> RemoteMetadata::bucket(Context ctx, std::string name) {
   return read<Bucket, Bucket>(ctx, std::move(request));
 }
 
-task<Result<std::vector<Bucket>>> RemoteMetadata::buckets(Context ctx) {
-  ReadRequest request;
-  request.set_buckets(true);
-  return read<std::vector<Bucket>, BucketList>(ctx, std::move(request));
+task<Result<std::vector<Bucket>>> read_bucket_pages(Metadata& metadata, Context ctx) {
+  constexpr std::size_t kBucketsPerPage = 5000;
+  std::vector<Bucket> all;
+  for (std::string after;;) {
+    CO_TRY(BucketPage page, co_await metadata.bucket_page(ctx, after, kBucketsPerPage));
+    std::move(page.buckets.begin(), page.buckets.end(), std::back_inserter(all));
+    if (!page.more) co_return all;
+    if (all.empty() || all.back().name() <= after) co_return Error(Errc::corrupt, "a page of buckets does not advance");
+    after = all.back().name();
+  }
 }
+
+task<Result<std::vector<Bucket>>> RemoteMetadata::buckets(Context ctx) { return read_bucket_pages(*this, ctx); }
 
 task<Result<BucketPage>> RemoteMetadata::bucket_page(Context ctx, std::string after, std::size_t limit) {
   ReadRequest request;

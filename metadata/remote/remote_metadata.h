@@ -13,6 +13,9 @@ namespace gabion::metadata {
 
 class ReadRequest;
 
+// All buckets, through bucket_page(). `metadata` must outlive the task.
+task<Result<std::vector<Bucket>>> read_bucket_pages(Metadata& metadata, Context ctx);
+
 class RemoteMetadata final : public Metadata {
  public:
   // `local_term` is that of ClusterMetadataOptions.

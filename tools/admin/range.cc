@@ -112,8 +112,7 @@ int follow_move(Session& session, const doc::ReplicaMove& begun_move) {
 int range_list(Session& session) {
   const auto answer = call(session, doc::kListRanges);
   const int code = show(session, answer, range_table);
-  if (session.options.json || !answer.body.contains("policy")) return code;
-  session.note(policy_text(session, answer.value.policy));
+  if (answer.exit == Exit::ok && !session.options.json) session.note(policy_text(session, answer.value.policy));
   return code;
 }
 

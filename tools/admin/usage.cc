@@ -156,9 +156,9 @@ int show_bill(Session& session, const BillChoice& choice) {
   if (answer.exit != Exit::ok) return session.fail(answer);
   const auto bill = billing::make_bill(choice.tenant, *month, billed_uses(answer.value), *prices);
   if (!bill) return session.fail(Exit::usage, bill.error().message);
+  if (answer.value.final != true && !answer.value.not_final_because) return session.fail(invalid_answer("final"));
   Answer made;
-  const bool is_final = answer.value.final.value_or(false);
-  made.body = billing::bill_json(*bill, is_final ? "" : answer.value.not_final_because.value_or("the server is too old to tell"));
+  made.body = billing::bill_json(*bill, answer.value.not_final_because.value_or(""));
   if (choice.csv) made.body["csv"] = billing::focus_csv(*bill);
   return print_bill(session, made, choice);
 }

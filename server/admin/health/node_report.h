@@ -17,7 +17,7 @@ struct DriveReport {
   // Drives on one file system have equal shares of its capacity and free space, so that sums count it once.
   std::uint64_t capacity = 0, used = 0, available = 0, shards = 0, reclaimable = 0, metadata = 0;
   bool full = false, incomplete = false;
-  std::optional<bool> holds_log = {};  // absent: its node does not say
+  std::optional<bool> holds_log = {};  // absent: its node has no metadata
   std::string reason = {};             // why it is not up
   std::string device, machine;  // as in DriveView
   WallMicros garbage_since = 0;  // the oldest that its segments have; 0: none

@@ -74,7 +74,7 @@ void print_usage(const json::value& usage) {
   for (const json::value& program : usage.at("programs").as_array()) {
     print_line(fmt::format("    {} fetched by {}", format_size(number_of(program, "bytes")), text_of(program, "name")));
   }
-  if (const json::value* const trash = usage.as_object().if_contains("has_trash"); trash != nullptr && *trash == true) {
+  if (usage.at("has_trash") == true) {
     print_line("  .gabion/trash has files that the server may lack. They stay until you delete that folder.");
   }
 }
