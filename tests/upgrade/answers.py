@@ -2,12 +2,14 @@
 
 A request is a dictionary with `protocol`, `who` (a name in the manifest's keys; None is anonymous), an optional `method`, and:
 
-s3      bucket, key?, query?, headers?
-disk    route, query?
-swift   name, query?, headers?
-dav     disk, path, headers?, body?
-link    url, route, query?, code?
-console route, cookie, key
+s3        bucket, key?, query?, headers?
+disk      route, query?
+swift     name, query?, headers?
+dav       disk, path, headers?, body?
+link      url, route, query?, code?
+console   route, cookie, key
+admin     route
+nextcloud app, path, headers?, body?
 """
 
 import hashlib
@@ -21,8 +23,11 @@ import swift_api
 from console_api import Console
 from disk_api import DiskApi, failure
 from disk_dav import Dav
+from drive_set import LEAVER
+from nextcloud_api import App
 from outcome import check
-from s3 import object_path
+from s3 import S3, object_path
+from shifted import ShiftedClient
 
 # The headers that show something stored.
 STORED_HEADERS = re.compile(
@@ -99,7 +104,18 @@ def send_console(request, method, server, _client):
     return console.send(method, request["route"])
 
 
-SENDERS = {"s3": send_s3, "disk": send_disk, "swift": send_swift, "dav": send_dav, "link": send_link, "console": send_console}
+def send_admin(request, method, server, client):
+    admin = ShiftedClient("127.0.0.1", server.admin_port, client.credentials, client.shift)
+    return admin.request(method, f"/admin/v1/{request['route']}")
+
+
+def send_nextcloud(request, method, server, _client):
+    app = App(S3("127.0.0.1", server.port, None), request["app"]["user"], password=request["app"]["password"])
+    return app.request(method, request["path"], request.get("headers"), request.get("body", "").encode())
+
+
+SENDERS = {"s3": send_s3, "disk": send_disk, "swift": send_swift, "dav": send_dav, "link": send_link, "console": send_console,
+           "admin": send_admin, "nextcloud": send_nextcloud}
 
 
 def answer_to(request, drives, keys, node=0):
@@ -155,7 +171,10 @@ def check_answers(drives, manifest, when):
             recorded.pop(".headers.cache-control", None)
         problems += [f"{request}: {text}" for text in differences(recorded, answer)]
     for entry in manifest["commands"]:
-        answer = dict(leaves(drives.admin(*entry["command"])))
+        output = drives.admin(*entry["command"])
+        if entry["command"] in (["kms", "ls"], ["tenant", "ls"]):  # its destroyed key stays, and a backup may have the tenant
+            output["items"] = [item for item in output["items"] if item["name"] != LEAVER]
+        answer = dict(leaves(output))
         if ".groupsMax" in entry["answer"]:  # a limit, which may rise
             answer[".groupsMax"] = min(answer[".groupsMax"], entry["answer"][".groupsMax"])
         problems += [f"{' '.join(entry['command'])}: {text}" for text in differences(entry["answer"], answer)]

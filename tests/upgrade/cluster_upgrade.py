@@ -1,24 +1,21 @@
-"""A cluster of a release is upgraded one node at a time under load, goes back, is upgraded again and finished. No
-acknowledged write is lost, and clients see only retriable errors. Afterwards the old binary is refused and damages nothing.
-While this program has the release's feature level, there is nothing to finish, and the old binary must still be accepted.
-Argument: the release's version; by default the last one."""
+"""A cluster of the previous release is upgraded one node at a time under load, goes back, is upgraded again and finished. No
+acknowledged write is lost, and clients see only retriable errors. Afterwards the old binary is refused and damages nothing."""
 
 import json
-import sys
 import time
 import urllib.parse
-import urllib.request
 from pathlib import Path
 from types import SimpleNamespace
 from unittest import mock
 
 from cluster import Cluster, ClusterLoad, check_cluster, filled
 from disk_api import DiskApi
+from drive_set import REFUSED
 from health import wait_settled
 from load import KIB, MIB
 from outcome import check, check_equal, run_test, say, wait_until
 from ranges import split
-from released import LAST, RELEASES, released_program
+from released import LEVEL, released_program
 from s3 import Unknown
 from server import binary
 from swift_api import Account, send, signature
@@ -26,12 +23,10 @@ from swift_api import Account, send, signature
 BUCKET = "data"
 SIZES = (300, 20 * KIB, 200 * KIB, MIB)
 SECONDS = 120
-REFUSED = 5  # exit code of gabion admin
-DOCTOR_LEVEL = 2  # releases have `doctor` from this level on
 
 
 class Shares:
-    """Files of level 1 that anonymous visitors read. Each program must honour what the other has stored at that level."""
+    """Files that anonymous visitors read. Each program must honour what the other has stored."""
 
     def __init__(self, cluster):
         self.cluster, self.targets = cluster, {}
@@ -62,17 +57,13 @@ class Shares:
 
 
 class Upgrade:
-    def __init__(self, cluster, ledger, level):
-        self.cluster, self.ledger, self.level = cluster, ledger, level
+    def __init__(self, cluster, ledger):
+        self.cluster, self.ledger = cluster, ledger
         self.shares = Shares(cluster)
         self.loads = 0
 
     def status(self, via=None):
         return self.cluster.admin_json("upgrade", "status", via=via)
-
-    def raises_level(self):
-        """Once n1 runs the new binary and leads, or all nodes run it."""
-        return self.status("n1")["newestLevel"] > self.level
 
     def progress(self):
         wanted = self.ledger.acks + 15
@@ -101,26 +92,23 @@ class Upgrade:
         load.stop()
         self.ledger.quiesce()
         check_cluster(self.cluster, self.ledger, what)
-        if self.level > 0:
-            self.shares.add(f"after-{self.loads}")
-            self.shares.check(what)
+        self.shares.add(f"after-{self.loads}")
+        self.shares.check(what)
 
     def check_finish_refused(self, old):
         """The leader runs the new binary, and the node `old` does not."""
         name = self.cluster.number_of(old)
         wait_until(lambda: all(node["up"] for node in self.status("n1")["nodes"]), SECONDS, "all nodes are up", step=0.2)
         status = self.status("n1")
-        check_equal((status["level"], status["canFinish"]), (self.level, False), f"level and canFinish while {old} is old")
-        check_equal([node["levelMax"] for node in status["nodes"] if node["name"] == name], [self.level], f"levelMax of {old}")
-        if self.raises_level():
-            refusal = self.cluster.admin("upgrade", "finish", "--yes", via="n1", code=REFUSED)
-            check(name in refusal.stderr, f"the refusal must name {name}: {refusal.stderr}")
+        check_equal((status["level"], status["canFinish"]), (LEVEL, False), f"level and canFinish while {old} is old")
+        check_equal([node["levelMax"] for node in status["nodes"] if node["name"] == name], [LEVEL], f"levelMax of {old}")
+        refusal = self.cluster.admin("upgrade", "finish", "--yes", via="n1", code=REFUSED)
+        check(name in refusal.stderr, f"the refusal must name {name}: {refusal.stderr}")
 
     def check_doctor(self, via):
         def surveys_all():
             report = self.cluster.admin("doctor", via=via, code=None).stdout
-            too_old = {line.split("\t")[1] for line in report.splitlines() if "NODE_TOO_OLD" in line}
-            return report and too_old <= {"mounts", "memory"} and "NODE_SILENT" not in report  # releases report less
+            return report and "NODE_TOO_OLD" not in report and "NODE_SILENT" not in report
 
         wait_until(surveys_all, SECONDS, f"doctor through {via} checks old and new nodes", step=0.5)
 
@@ -129,52 +117,26 @@ class Upgrade:
         self.replace("n1", binary())
         self.lead("n2")
         self.progress()
-        if self.level == 0:
-            refusal = self.cluster.admin("node", "ok-to-stop", "n2", via="n1", code=None).stderr
-            check("older version" in refusal, f"a new command must name the old leader as its obstacle: {refusal}")
-        else:
-            self.shares.add(f"mixed-{self.loads}")
-            self.shares.check("a new gateway with an old leader")
+        self.shares.add(f"mixed-{self.loads}")
+        self.shares.check("a new gateway with an old leader")
         for via in ("n1", "n2"):
-            if self.level < DOCTOR_LEVEL:
-                refusal = self.cluster.admin("doctor", via=via, code=9).stderr
-                check("nothing was checked" in refusal and "older program" in refusal, f"doctor through {via}: {refusal}")
-            else:
-                self.check_doctor(via)
+            self.check_doctor(via)
         self.lead("n1")
         self.check_finish_refused("n2")
         self.replace("n2", binary())
         self.replace("n3", binary())
         self.lead("n1")
         self.check_finish_refused("n4")
-        if self.level < DOCTOR_LEVEL:
-            check("NODE_TOO_OLD" in self.cluster.admin("doctor", via="n2", code=8).stdout, "doctor passes over the old node")
-        else:
-            self.check_doctor("n2")
+        self.check_doctor("n2")
         self.replace("n4", binary())
-
-    def bypassed_bytes(self):
-        lines = []
-        for node in self.cluster.nodes.values():
-            with urllib.request.urlopen(node["admin_endpoint"] + "/metrics", timeout=30) as answer:
-                lines += answer.read().decode().splitlines()
-        return sum(float(line.split()[-1]) for line in lines if line.startswith("gabion_rpc_sent_shard_bypass_bytes_total"))
-
-    def check_level_0(self):
-        check_equal(self.bypassed_bytes(), 0, "bytes of shards that bypassed TLS at level 0")
-        for early in (("auto", "on"), ("move", "1", "--from", "n1", "--to", "n4")):
-            check("upgrade finish" in self.cluster.admin("range", *early, code=REFUSED).stderr, f"range {early[0]} at level 0")
 
     def finish(self):
         wait_until(lambda: self.status()["canFinish"], SECONDS, "the upgrade can be finished", step=0.2)
-        if self.level == 0:
-            self.check_level_0()
+        check_equal(self.status()["level"], LEVEL, "the level before upgrade finish")
         self.cluster.admin("upgrade", "finish", "--yes")
-        is_automatic = self.cluster.admin_json("range", "ls")["policy"]["automatic"]
-        check_equal(is_automatic, self.level > 0, "whether ranges split by themselves, which an upgrade does not change")
-        wait_until(self.bypassed_bytes, SECONDS, "shards bypass TLS", step=0.2)
+        check(self.cluster.admin_json("range", "ls")["policy"]["automatic"], "the upgrade has turned automatic splits off")
         status = self.status()
-        check(status["level"] == status["newestLevel"] > self.level, f"the level after upgrade finish: {status}")
+        check(status["level"] == status["newestLevel"] > LEVEL, f"the level after upgrade finish: {status}")
         self.progress()
 
     def check_old_refused(self, name, old):
@@ -189,7 +151,7 @@ class Upgrade:
             return next(node["running"] for node in json.loads(cluster.tool("status").stdout)["nodes"] if node["name"] == name)
 
         def refused():
-            return not running() or b"the peer speaks versions" in log.read_bytes()[known:]
+            return not running() or b"speaks version" in log.read_bytes()[known:]
 
         wait_until(refused, SECONDS, f"the old binary is refused on {name}", step=0.2)
         try:
@@ -203,35 +165,25 @@ class Upgrade:
 
 
 def body(directory):
-    version = sys.argv[1] if len(sys.argv) > 1 else LAST
-    old = released_program(version, "gabion")
+    old = released_program("gabion")
     cluster = Cluster(directory / "cluster", nodes=4)
     with mock.patch.dict("os.environ", GABION=old):
         cluster.up()
         ledger = filled(cluster, directory, BUCKET, SIZES, count=2)
         split(cluster, BUCKET, "w1/")
-    upgrade = Upgrade(cluster, ledger, RELEASES[version].level)
+    upgrade = Upgrade(cluster, ledger)
 
     def go_back():
         split(cluster, BUCKET, "w2/")  # a group that the new binary creates must open with the old one
         for name in cluster.nodes:
             upgrade.replace(name, old)
 
-    def finish_and_go_back():
-        check_equal(cluster.admin_json("upgrade", "finish", "--yes")["level"], upgrade.level, "the level after upgrade finish")
-        for name in ("n3", "n4"):
-            upgrade.replace(name, old)
-
     upgrade.under_load("upgraded", upgrade.upgrade_all)
     upgrade.under_load("back on the release", go_back)
     upgrade.under_load("upgraded again", upgrade.upgrade_all)
-    if upgrade.raises_level():
-        upgrade.under_load("finished", upgrade.finish)
-        for name in ("n3", "n4"):  # with and without metadata
-            upgrade.check_old_refused(name, old)
-    else:
-        say(f"this program has the feature level of {version}, so `upgrade finish` must not lock that release out")
-        upgrade.under_load("finished at the same level", finish_and_go_back)
+    upgrade.under_load("finished", upgrade.finish)
+    for name in ("n3", "n4"):  # with and without metadata
+        upgrade.check_old_refused(name, old)
     check_equal({drive["state"] for drive in cluster.drives()}, {"up"}, "the states of the drives")
     wait_settled(cluster, healthy=False)
     # Without n1, both the metadata and the shards of those two nodes are needed.

@@ -5,10 +5,13 @@ from disk_api import DiskApi, digest
 from disk_dav import Dav
 from disk_tenant import succeeds
 from drive_set import SECONDS
+from nextcloud_api import App
 from outcome import check, check_equal, wait_until
 from payload import stream
 from record_level_1 import ACME, PASSWORD, SMALL, WAIT
 from swift_api import send
+
+TEAM_FOLDERS = ("", "team/", "team/implied/", "team/implied/deep/", "team/papers/", "team/empty/")
 
 
 def content(manifest, name):
@@ -21,14 +24,11 @@ def check_replicated(drives, manifest, key, data):
 
 
 def before_finish(drives, manifest):
-    """Background work continues at the release's level."""
+    """Background work does not wait for `upgrade finish`."""
     client = drives.client(manifest["keys"]["acme"])
     wait_until(lambda: client.get("live", "expired").status == 404, SECONDS, "the expired object is deleted", step=0.2)
     check_replicated(drives, manifest, "live/last-write", content(manifest, "unsent"))
     drives.admin("backup", "now", "main", WAIT)
-    if manifest["level"] == 1:
-        done = drives.run("user", "invite", "early")
-        check(done.returncode == 6 and "gabion admin upgrade finish" in done.stderr, f"gabion admin user invite: {done}")
 
 
 def use_disk(drives, manifest):
@@ -87,3 +87,53 @@ def check_backup(drives, manifest, written):
         check({key for name, key in written if name == bucket} < set(keys), f"{bucket} lacks old or new objects: {keys}")
         for key in keys:
             check_equal(client.get(f"{bucket}-copy", key).body, succeeds(client.get(bucket, key)).body, f"the restored {key}")
+
+
+def check_folder_etags(drives, manifest):
+    """Nextcloud's apps see a change in a disk whose folders may have no stamps."""
+    client = drives.client(manifest["keys"]["ann"])
+    app = App(client, "ann")
+    before = [app.entry(path) for path in TEAM_FOLDERS]
+    check_equal(len({each["oc:id"] for each in before}), len(TEAM_FOLDERS), "the number of distinct ids of the folders")
+    succeeds(client.put("team", "implied/deep/new", b"new"))
+    changed = [path for path, old in zip(TEAM_FOLDERS, before, strict=True) if app.entry(path)["d:getetag"] != old["d:getetag"]]
+    check_equal(changed, list(TEAM_FOLDERS[:4]), "the folders with a new ETag")
+
+
+def end_links_without_membership(drives, manifest):
+    """At level 1, a disk stored no link rules, and a link neither its token nor its creator's membership."""
+    disk, ann = (DiskApi(drives.client(manifest["keys"][who])).disk("team") for who in ("acme", "ann"))
+    rules = {"creators": "readers", "code_required": False, "max_days": None, "uploads": True, "may_create": True}
+    check_equal(ann.must("GET", "link-rules"), rules, "the link rules of a disk that has stored none")
+
+    def links():
+        return {link["id"]: link for link in disk.pages("links", "links")}
+
+    def served():
+        requests = [entry["request"] for entry in manifest["requests"] if entry["request"].get("protocol") == "link"]
+        urls = {request["url"] for request in requests}
+        return sum(send(drives.servers[0], "GET", f"{url}/info").status != 404 for url in urls)
+
+    live = {number: link["creator"] for number, link in links().items() if "dead" not in link}
+    check_equal(set(live.values()), {"root", "ann", "rita"}, "the creators of the working links")
+    for number, creator in live.items():
+        if creator == "ann":
+            check_equal(ann.must("GET", "link", id=number).get("url"), None, "the URL of a link without a stored token")
+    count = served()
+    disk.share("editor", user="ann")
+    check_equal(([number for number in live if "dead" in links()[number]], served()), ([], count), "links after a change of role")
+    disk.must("DELETE", "members", user="ann")
+    disk.share("manager", user="ann")
+    for verb in ("remove", "add"):
+        drives.admin("group", verb, *ACME, "viewers", "rita")
+    wait_until(lambda: served() == 1, SECONDS, "only the root user's link is served", step=0.2)
+    deaths = {(creator, links()[number].get("dead")) for number, creator in live.items()}
+    check_equal(deaths, {("root", None), ("ann", "creator_removed"), ("rita", "creator_removed")}, "the links after the return")
+
+
+def after_restart(drives, manifest, written):
+    """What changes the recorded answers, and so comes after their last comparison."""
+    check_backup(drives, manifest, written)
+    check_folder_etags(drives, manifest)
+    if manifest["level"] == 1:
+        end_links_without_membership(drives, manifest)

@@ -8,13 +8,14 @@ from console_api import Console
 from continue_level_2 import disk_of
 from disk_api import parsed
 from disk_tenant import succeeds
-from drive_set import SECONDS
+from drive_set import REFUSED, SECONDS
 from link_visitor import Visitor
 from mail import OPERATORS
 from outcome import check, check_equal, wait_until
 from record_level_1 import PASSWORD, WAIT
 from record_level_2 import signed_in
-from record_level_4 import ALARM_TOKEN, IN_PARTS, ROTATED, STUDIO
+from record_level_4 import ALARM_TOKEN, IN_PARTS, QUOTA, ROTATED, STUDIO
+from s3 import Credentials
 from shifted import DAY
 
 
@@ -24,7 +25,7 @@ def before_take_over(drives):
 
 
 def after_take_over(receivers):
-    """Still at the release's level."""
+    """Before `upgrade finish`."""
 
     def has_queued_alarm():
         by_mail = any(mail.to == OPERATORS and "REPAIR_PAUSED" in mail.text for mail in receivers.mail.received)
@@ -69,11 +70,21 @@ def continue_ejected_backup(drives, manifest):
     check_equal(contents, {"final": b"good", "new": b"new"}, "the files from the repository that was ejected")
 
 
+def bind_quota(drives, manifest):
+    """A limit without a stored ceiling binds the tenant once the operator has set it again."""
+    quota, tenant = ("quota", "set", *STUDIO, "--user", "wei", "--bytes"), Credentials(*manifest["keys"]["studio"])
+    drives.admin(*quota, str(2 * QUOTA), credentials=tenant)
+    drives.admin(*quota, str(QUOTA))
+    check_equal(drives.run(*quota, str(2 * QUOTA), credentials=tenant).returncode, REFUSED, "the tenant raises the quota again")
+
+
 def after_restart(drives, manifest, receivers):
     """What changes the recorded answers, and so comes after their last comparison."""
     use_accounts(drives, manifest, receivers)
     complete_upload(drives, manifest)
     continue_ejected_backup(drives, manifest)
+    if manifest["level"] == 4:
+        bind_quota(drives, manifest)
 
 
 def check_sessions(drives, manifest):

@@ -23,7 +23,9 @@ from shifted import ShiftedClient, shifted_environment
 NETWORK, CLUSTER_PORT = "127.113.0", 11902
 MANIFEST = "manifest.json"
 REPOSITORY, PASSPHRASE = "repository", "passphrase"  # beside the drives, from level 1 on
+LEAVER = "zz-leaver"  # from level 5 on, a tenant that is created after the answers are recorded, and is being deleted
 SECONDS = 120
+NOT_FOUND, REFUSED = 4, 5  # exit codes of gabion admin
 ARCHIVE_BYTES_MAX = 1 << 20
 
 
@@ -121,17 +123,14 @@ class DriveSet:
         check_equal(done.returncode, 0, f"gabion admin {' '.join(arguments)}: {done.stdout}{done.stderr}")
         return json.loads(done.stdout)
 
-    def mentions_upgrade(self):
-        return ["UPGRADE_UNFINISHED" in self.run(command).stdout for command in ("status", "doctor")]
+    def level(self):
+        return self.admin("upgrade", "status")["level"]
 
     def finish_upgrade(self):
+        wait_until(lambda: self.admin("upgrade", "status")["canFinish"], SECONDS, "the upgrade can be finished", step=0.2)
+        self.admin("upgrade", "finish", "--yes")
         status = self.admin("upgrade", "status")
-        if status["level"] < status["newestLevel"]:
-            wait_until(lambda: self.admin("upgrade", "status")["canFinish"], SECONDS, "the upgrade can be finished", step=0.2)
-            wait_until(lambda: self.mentions_upgrade() == [True, True], SECONDS, "the upgrade is mentioned", step=0.2)
-            self.admin("upgrade", "finish", "--yes")
-            wait_until(lambda: self.mentions_upgrade() == [False, False], SECONDS, "the upgrade is no longer mentioned", step=0.2)
-        check_equal(self.admin("upgrade", "status")["level"], status["newestLevel"], "the feature level after upgrade finish")
+        check_equal(status["level"], status["newestLevel"], "the feature level after upgrade finish")
 
     def client(self, keys, node=0):
         """`keys` is a pair of access key and secret key."""

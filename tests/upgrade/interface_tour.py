@@ -13,11 +13,12 @@ from disk_api import DiskApi, parsed
 from disk_dav import Dav
 from disk_tenant import succeeds
 from mail import MailServer, Webhook
+from nextcloud_api import App
 from outcome import check, check_equal, wait_until
 from payload import stream
 from record_level_2 import TRANSITION
 from replication import put_rules, rule, versioned_bucket
-from s3 import Credentials
+from s3 import S3, Credentials
 from server import ROOT, Server, binary, clean_environment, free_port
 from shifted import ShiftedClient
 from slapd import Slapd, password_of, user_dn
@@ -83,6 +84,7 @@ def accounts(tour):
     tour.each(f"""
         tenant create: beta --share-names-with acme
         tenant set: beta --public-access block
+        tenant restrict: beta
         tenant suspend: beta
         tenant resume: beta
         user create: {ACME} bob
@@ -110,6 +112,15 @@ def accounts(tour):
         quota set: {ACME} --bytes 1GiB --soft-bytes 1MiB --objects 9000 --soft-objects 800 --buckets 9 --soft-buckets 8
         quota set: {ACME} --user bob --bytes 1GiB
         limit set: {ACME} --requests 5000 --in 1GiB --out 1GiB
+        quota set: --default-for tenants --bytes 1TiB
+        quota get: --default-for tenants
+        quota rm: --default-for tenants
+        limit set: {ACME} --default-for users --requests 5000
+        limit get: {ACME} --default-for users
+        limit rm: {ACME} --default-for users
+        admin-key create: billing --allow usage,tenants --expires 90d
+        admin-key ls
+        admin-key revoke: billing
         dedup set: {ACME} on
         kms create: {ACME} payroll
         """)
@@ -148,6 +159,7 @@ def traffic(tour, credentials):
             check(client.put(bucket, f"{size}", bytes(size)).ok and client.get(bucket, f"{size}").ok, "PutObject and GetObject")
     check_equal(client.get("photos", "absent").status, 404, "a missing key")
     client.put_document("/photos", "lifecycle", LIFECYCLE)
+    succeeds(client.request("POST", "/photos/unfinished", [("uploads", "")]))
     target = f"--endpoint {tour.server.endpoint} --metrics {tour.server.admin_endpoint}/metrics"
     report = tour.gabion(f"bench --json {target} --op list --objects 5 --size 100 --duration 1s --warmup 0 --concurrency 1")
     tour.seen.update(interface.fields("bench", json.loads(report.stdout)))
@@ -159,6 +171,9 @@ def inspection(tour):
         bucket ls: {ACME}
         bucket show: {ACME} photos
         bucket rm: {ACME} brief
+        bucket create: keyed --key
+        bucket abort-uploads: {ACME} photos --idle 0 --dry-run
+        bucket abort-uploads: {ACME} photos --idle 0 --yes
         object stat: {ACME} photos 300000
         object locate: {ACME} photos 300000
         compression set: {ACME} on
@@ -183,13 +198,14 @@ def inspection(tour):
 
 
 def disks(tour, credentials):
-    """Also through WebDAV, Swift and links, for their metrics and the visitor's JSON."""
+    """Also through WebDAV, Nextcloud's protocol, Swift and links, for their metrics and the visitor's JSON."""
     tour.admin("disk create", f"{ACME} team")
     disk = DiskApi.of(tour.server, credentials).disk("team")
     disk.fill({"inbox/": None, "docs/a.txt": b"a", "docs/b.txt": b"b", "old/c": b"c", "gone": b"gone"})
     for path in ("old/", "gone"):
         disk.delete(path)
     succeeds(Dav(disk.s3, "team").request("GET", "docs/a.txt"))
+    succeeds(App(disk.s3, "root").request("GET", "team/docs/a.txt"))
     Account.of(tour.server, credentials).must("GET", "team/docs/a.txt")
     shared = tour.admin("disk link create", f"{ACME} team docs --max-downloads 5")
     inbox = tour.admin("disk link create", f"{ACME} team inbox --access upload")
@@ -336,6 +352,8 @@ def growth(tour):
     (tour.directory / "spare").mkdir()
     tour.each(f"""
         range auto: on
+        cluster survive
+        cluster survive: drive --dry-run
         node drain: n2 --dry-run
         drive drain: n2/drive1 --dry-run
         drive weight: n2/drive1 1GiB --dry-run
@@ -392,6 +410,14 @@ def reports(tour):
     tour.admin("backup restore cancel", "R-99", code=4)
 
 
+def tenant_metrics(tour):
+    key = tour.admin("admin-key create", "prometheus --allow usage")
+    basic = base64.b64encode(f"{key['accessKey']}:{key['secretKey']}".encode()).decode()
+    headers = {"host": "127.0.0.1", "authorization": f"Basic {basic}"}
+    response = succeeds(S3("127.0.0.1", tour.server.admin_port, None).send("GET", "/metrics/tenants", headers))
+    tour.seen.update(interface.metrics(response.body.decode()))
+
+
 def removals(tour):
     def has_older_keys():
         return any(key["olderVersions"] for key in tour.admin("kms ls")["items"])
@@ -421,6 +447,9 @@ def removals(tour):
         limit rm: {ACME}
         user delete: {ACME} bob --yes
         tenant delete: beta --yes
+        tenant create: leaver
+        tenant delete: leaver --with-data --dry-run
+        tenant delete: leaver --with-data --confirm leaver
         """)
 
 
@@ -441,6 +470,7 @@ def observe(directory, candidate_routes):
     remote_class(tour, credentials)
     second = growth(tour)
     reports(tour)
+    tenant_metrics(tour)
     removals(tour)
     for server in (tour.server, second):
         tour.seen.update(interface.metrics(server.admin("/metrics")[2].decode()))

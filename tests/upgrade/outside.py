@@ -16,6 +16,7 @@ from slapd import Slapd, password_of, user_dn
 REMOTE = "remote"  # its folder, beside the nodes
 METADATA_DRIVES = (Path(REMOTE, "ssd1"), Path(REMOTE, "ssd2"))  # from level 3 on
 LDAP_ADDRESS = ("127.0.0.1", CLUSTER_PORT + 1)  # any other host needs TLS
+HOSTED_ADDRESS = ("127.0.0.1", CLUSTER_PORT + 3)  # from level 5 on, the remote is also at BUCKET.localhost
 RELAX_RULES = "1.3.6.1.4.1.4203.666.5.12"  # the LDAP control that allows setting entryUUID
 
 
@@ -52,7 +53,7 @@ class Outside:
         arguments = ["--machine-id", REMOTE, *(f"--metadata-drives={path}" for path in METADATA_DRIVES if path.exists())]
         self.remote, self.shift = Server(REMOTE, 1, arguments, environment=drives.environment).start(), drives.shift
         self.front = fixed_address(f"{NETWORK}.253", CLUSTER_PORT)
-        self.front.target_port = self.remote.port
+        self.front.target_port = fixed_address(*HOSTED_ADDRESS).target_port = self.remote.port
         self.webhook = Webhook(accepts_events)
         for server in drives.servers:
             server.environment["GABION_LIFECYCLE_INTERVAL"] = "4"  # otherwise a transition takes minutes

@@ -16,6 +16,7 @@ import record_level_1
 import record_level_2
 import record_level_3
 import record_level_4
+import record_level_5
 from answers import answer_to, leaves
 from drive_set import PASSPHRASE, REPOSITORY, SECONDS, DriveSet, create_archive, part_of
 from outcome import check, check_equal, run_test, say, wait_until
@@ -24,10 +25,11 @@ from payload import stream
 from receivers import CERTIFICATE, Receivers
 from s3 import xml_text
 from server import ROOT
-from shifted import content_md5
+from shifted import DAY, content_md5
 
 # Encrypted data does not compress, so the objects are as small as their storage form allows.
 INLINE, SMALL, CODED = 300, 8200, 66_100
+CLUSTER_AGE = 31 * DAY  # enough for a merge, and for a month to end
 CUSTOMER_KEY = stream(1, 32)
 SSE_C = {
     "x-amz-server-side-encryption-customer-algorithm": "AES256",
@@ -46,7 +48,8 @@ DOCUMENTS = {
     "</SSEAlgorithm></ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>",
 }
 # Fields of `gabion admin` that change while a cluster runs.
-VOLATILE = ("lastUsed", "leader", "objects", "rewrapping", "olderVersions", "stored", "removing", "members", "buckets")
+VOLATILE = ("lastUsed", "leader", "objects", "rewrapping", "olderVersions", "stored", "removing", "members", "buckets",
+            "uploadBytes")
 
 
 def policy(**statement):
@@ -92,9 +95,9 @@ class Recorder:
     def expect(self, who, bucket, key="", data=None, status=200, **request):
         self.expect_of("s3", who, data, status, bucket=bucket, key=key, **request)
 
-    def expect_output(self, *command, volatile=(), backed_up=True):
-        """Of `gabion admin --json`, without the fields whose path contains one of the volatile words."""
-        self.commands.append((command, (*VOLATILE, *volatile), backed_up))
+    def expect_output(self, *command, volatile=(), below="", backed_up=True):
+        """Of `gabion admin --json`: the fields whose path begins with `below`, and contains none of the volatile words."""
+        self.commands.append((command, (*VOLATILE, *volatile), below, backed_up))
 
     def store(self, who, bucket, key, size, headers=None):
         data = self.data(size)
@@ -118,11 +121,11 @@ class Recorder:
             check_equal({path: answer.get(path) for path in wanted}, wanted, f"the release's answer to {request}")
             requests.append({"request": request, "answer": answer, "backed_up": backed_up})
         commands = []
-        for command, volatile, backed_up in self.commands:
-            answer = {path: value for path, value in leaves(self.drives.admin(*command)) if not any(v in path for v in volatile)}
+        for command, volatile, below, backed_up in self.commands:
+            found = leaves(self.drives.admin(*command))
+            answer = {path: value for path, value in found if path.startswith(below) and not any(v in path for v in volatile)}
             commands.append({"command": command, "answer": answer, "backed_up": backed_up})
-        level = self.drives.admin("upgrade", "status")["level"]
-        described = {"nodes": len(self.drives.servers), "level": level, "keys": self.keys, "live": self.live}
+        described = {"nodes": len(self.drives.servers), "level": self.drives.level(), "keys": self.keys, "live": self.live}
         return described | {"requests": requests, "commands": commands}
 
 
@@ -275,23 +278,37 @@ def is_idle(drives):
     return all(job["state"] in ("done", "cancelled") for job in drives.admin("job", "ls")["items"])
 
 
+def move_to_present(drives):
+    drives.stop()
+    drives.set_shift(0)
+    drives.start()
+    wait_until(lambda: "CLOCK_JUMPED" in record_level_2.problems(drives), SECONDS, "the jump is noticed", step=0.3)
+    drives.admin("clock", "accept", "--yes")
+
+
 def record(directory, archive, nodes, killed):
     drives = DriveSet(directory, nodes)
     for path in METADATA_DRIVES:
         path.mkdir(parents=True)
     outside = Outside(drives, accepts_events=False)
     receivers = Receivers(drives)
-    if nodes == 3:  # a merge needs three replicas
-        drives.set_shift(-record_level_2.MERGE_AGE)
+    drives.set_shift(-CLUSTER_AGE)
+    record_level_5.set_prices(drives, "EUR")
+    if nodes == 1:  # a pass that the end cuts short would leave the repository without a part of the cluster
+        drives.servers[0].environment["GABION_BACKUP_INTERVAL"] = "3600"
     drives.create()
     wait_until(lambda: is_idle(drives), SECONDS, "the ring is balanced", step=0.2)
     recorder = Recorder(drives, outside, receivers)
-    if nodes == 3:
+    record_level_5.earlier_month(recorder)
+    if nodes == 3:  # a merge needs three replicas
         record_level_2.merged_ranges(recorder)
+    move_to_present(drives)
+    if nodes == 3:
+        record_level_2.wait_merged(recorder)
         record_level_3.large_shard(recorder)  # in one set only, as it does not compress
     elif not killed:  # in one set only, so that the others need no slapd
         record_level_2.directory_users(recorder)
-    early = (*record_level_1.EARLY, *record_level_2.EARLY, *record_level_3.EARLY, *record_level_4.EARLY)
+    early = (*record_level_1.EARLY, *record_level_2.EARLY, *record_level_3.EARLY, *record_level_4.EARLY, *record_level_5.EARLY)
     for step in (record_level_3.layout, accounts, *early, plain_objects, encrypted_objects, deduplicated_objects):
         step(recorder)
     drives.admin("range", "split", "--bucket", "acme:plain", "--key", "kept/d", "--yes", f"--wait={SECONDS}")
@@ -300,14 +317,16 @@ def record(directory, archive, nodes, killed):
     for step in (versions_and_locks, uploads_and_appends, *record_level_3.LATE, *record_level_2.LATE, *record_level_1.LATE):
         step(recorder)
     record_level_2.newer_backups(recorder)
-    for step in record_level_4.LATE:
+    for step in (*record_level_4.LATE, *record_level_5.LATE):
         step(recorder)
     record_level_3.restore_points(recorder)
     manifest = recorder.manifest()
     record_level_4.leave_work(recorder)
+    record_level_5.leave_work(recorder)
     record_level_2.leave_work(recorder)
     record_level_3.leave_work(recorder)
     record_level_1.leave_work(recorder)
+    record_level_5.begin_deletion(recorder)
     manifest["time"] = int(time.time())
     drives.kill() if killed else drives.stop()
     outside.stop()

@@ -29,7 +29,9 @@ def routes_in(commit):
     """Those of the admin port, without the routes between nodes."""
     found = {(method, path) for method, path, _ in operations(json.loads(source(commit, "docs/reference/admin-openapi.json")))}
     found.remove(("POST", "/admin/v1/unseal"))  # only a sealed node has it
-    return found | {("GET", path) for path in re.findall(r'"(/[a-z/]+)"', source(commit, "*/admin_handler.cc"))}
+    found |= {("GET", path) for path in re.findall(r'"(/[a-z/]+)"', source(commit, "*/admin_handler.cc"))}
+    found.remove(("GET", "/metrics/tenants"))  # it needs an admin key, with which the tour reads it
+    return found
 
 
 def names_in(commit):

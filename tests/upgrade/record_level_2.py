@@ -26,7 +26,6 @@ from swift_api import Account, signature
 from tiers import COLD, blocks, restore
 from totp import one_time_code
 
-MERGE_AGE = 31 * DAY
 SECOND_PASSPHRASE = "a second passphrase for tests only"
 DIRECTORY = ("--tenant", "directory")
 APPLICANT = {"secret": "5e" * 32, "device": "tablet"}
@@ -63,7 +62,7 @@ def live_data(r, name, size=SMALL):
 
 
 def merged_ranges(r):
-    """The first step of three nodes, which were created MERGE_AGE ago. It brings them to the present."""
+    """Three nodes split a range, which they merge once it is a month old."""
     drives = r.drives
     r.send("root", "PUT", "/merged")
     r.store("root", "merged", "kept/z-before-split", TINY)
@@ -75,11 +74,10 @@ def merged_ranges(r):
     r.send("root", "PUT", "/merged/kept/a-copy", headers={"x-amz-copy-source": "/merged/live/source"})
     r.expect("root", "merged", "kept/a-copy", data)
     r.expect("root", "merged", query={"list-type": "2", "prefix": "kept/"})
-    drives.stop()
-    drives.set_shift(0)
-    drives.start()
-    wait_until(lambda: "CLOCK_JUMPED" in problems(drives), SECONDS, "the jump is noticed", step=0.3)
-    drives.admin("clock", "accept", "--yes")
+
+
+def wait_merged(r):
+    drives, group = r.drives, r.live["merged"]["group"]
     wait_until(lambda: not list(Path().glob(f"n*/*/metadata/groups/{group}")), 10 * SECONDS, "the range is merged", step=0.5)
     check_equal([item["group"] for item in drives.admin("range", "ls")["items"]], [0], "the ranges after the merge")
 

@@ -87,7 +87,7 @@ def changed_etags(r):
 
     def change_etag(exchange):
         status, headers, content = exchange.fetch()
-        if re.search(r"/[0-9a-f]{32}$", exchange.target):
+        if re.search(r"^/cold/.*/[0-9a-f]{32}$", exchange.target):
             reads.extend([exchange.target] if exchange.command == "GET" else [])
             headers |= {name: '"new' + value[1:] for name, value in headers.items() if name.lower() == "etag"}
         elif "list-type" in exchange.target:

@@ -1,10 +1,11 @@
 """Records a computer with the release's sync client, and its server: `record_sync.py FOLDER`. See README.md.
 
 The computer syncs four folders. "Home" uses a login and is in sync. "Team" uses an access key, and is paused with changes waiting
-on both sides. "Down" and "Up" sync subfolders of a disk in one direction.
+on both sides. "Down" and "Up" sync subfolders of a disk in one direction. The computer trusts the private CA of one more server.
 In settings.toml, HOME_MARK stands for the home directory.
 """
 
+import contextlib
 import os
 import sys
 import time
@@ -13,14 +14,18 @@ from pathlib import Path
 
 from disk_api import DiskApi
 from disk_tenant import succeeds
-from drive_set import DriveSet
+from drive_set import CLUSTER_PORT, DriveSet
 from outcome import check, check_equal, run_test, say
+from outside import fixed_address
 from payload import stream
+from private_ca import issue_certificate
 from record_level_1 import ACME, PASSWORD, set_password
 from s3 import Credentials
+from server import Server
 from sync_client import Computer, write_tree
 
 HOME_MARK = "@HOME@"
+TLS_PORT = CLUSTER_PORT + 4
 SETTINGS = {"device": "laptop", "upload-limit": "50MB", "download-limit": "80MB", "proxy": "none"}
 ONE_WAY = {"Down": "--download-only", "Up": "--upload-only"}
 TEAM_BEFORE = {name: name.encode() for name in ("deleted here", "deleted there", "edited here", "edited there", "moved there")}
@@ -65,6 +70,22 @@ def fill_one_way(laptop, disk, origin, key):
         laptop.add(f"{origin}/{disk.name}/{name}", key, option, folder=laptop.home / name)
 
 
+@contextlib.contextmanager
+def private_server(home, environment=None):
+    """Runs a server with the certificate in the home's folder "tls", and gives its origin, which is always the same."""
+    tls = ["--tls-certificate", str(home / "tls/chain.pem"), "--tls-key", str(home / "tls/key.pem")]
+    with Server(home.parent / "private", 1, tls, environment=environment) as server:
+        fixed_address("127.0.0.1", TLS_PORT).target_port = server.port
+        yield f"https://127.0.0.1:{TLS_PORT}"
+
+
+def trust_private_ca(laptop):
+    (laptop.home / "tls").mkdir()
+    fingerprint = issue_certificate(laptop.home / "tls", "IP:127.0.0.1")
+    with private_server(laptop.home) as origin:
+        laptop.run("trust", origin, "--fingerprint", fingerprint)
+
+
 def lasting_status(laptop):
     """What `status` says from the settings and the databases, without the daemon."""
     status = laptop.status()
@@ -98,6 +119,7 @@ def body(directory):
     fill_home(laptop, api.disk("home-ann"), origin)
     fill_one_way(laptop, api.create("one-way"), origin, Credentials(*root))
     fill_team(laptop, api.create("team"), origin, Credentials(*root))
+    trust_private_ca(laptop)
     status = lasting_status(laptop)
     check_equal([status["folders"][0][name]["count"] for name in ("conflicts", "unsyncable")], [1, 1], "the listed paths of Home")
     manifest = {"nodes": 1, "time": int(time.time()), "root": root, "status": status, "config": laptop.run("config")}

@@ -1,7 +1,7 @@
 """Records a stopped cluster with zones: `record_zones.py FOLDER`. See README.md.
 
-Six nodes are installed zone by zone, so two voters of group 0 are in zone-a. With the last nodes, release 0.5.0 widens STANDARD
-to 8+3. Neither the metadata nor the data survives the loss of a zone.
+Six nodes are installed zone by zone. The code of STANDARD and the voters of group 0 follow the default rule, and the operator
+then sets that rule. In the recording of 0.5.0, which had no rule, neither the metadata nor the data survives the loss of a zone.
 """
 
 import sys
@@ -12,9 +12,11 @@ from drive_set import SECONDS, DriveSet
 from health import wait_settled
 from outcome import check, check_equal, run_test, say, wait_until
 from record_drives import CODED, INLINE, SMALL, Recorder
+from record_level_5 import survival_rule
 
 ZONES = ("zone-a", "zone-a", "zone-b", "zone-b", "zone-c", "zone-c")  # of n1 to n6
 DRIVES_PER_NODE = 3
+CODES = {"inline", "3 copies", "4+2"}
 BUCKET, COMPRESSED = "zoned", "compressed"
 
 
@@ -60,7 +62,7 @@ def body(directory):
         drives.join(server)
         wait_settled(drives.servers[0], healthy=False, seconds=SECONDS)  # two nodes have a warning
         say(f"with {server.directory}, STANDARD is {standard_code(drives)}")
-        if server is drives.servers[3]:  # these are re-encoded when the class widens
+        if server is drives.servers[3]:
             store_objects(r, "two-zones")
     drives.wait_complete()
     store_objects(r, "three-zones")
@@ -68,13 +70,14 @@ def body(directory):
     r.expect("root", BUCKET, query={"list-type": "2"})
     paths = [f"{bucket}/{key}" for bucket in (BUCKET, COMPRESSED) for key in drives.client(r.keys["root"]).list(bucket)]
 
-    def is_widened():
+    def has_final_codes():
         found = {code for codes in block_codes(drives, paths).values() for code in codes}
-        return found == {"inline", "4 copies", "8+3", "8+2"}
+        return found == CODES
 
-    wait_until(is_widened, 30, "all objects have the widest code of their class", step=2)
+    wait_until(has_final_codes, 30, "all objects have the code of their class", step=2)
+    survival_rule(r, "zone")
     wait_settled(drives.servers[0], seconds=SECONDS)
-    check_equal((standard_code(drives), voters(drives)), ("8+3", ["n1", "n2", "n3"]), "STANDARD and the voters of group 0")
+    check_equal([ZONES[int(name[1:]) - 1] for name in voters(drives)], sorted(set(ZONES)), "the zones of the voters of group 0")
     manifest = r.manifest() | {"standard": standard_code(drives), "voters": voters(drives), "codes": block_codes(drives, paths)}
     manifest["time"] = int(time.time())
     drives.stop()

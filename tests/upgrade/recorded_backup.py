@@ -11,6 +11,7 @@ from answers import check_answers
 from drive_set import PASSPHRASE, REPOSITORY, SECONDS, DriveSet, recordings, shift_for, unpack
 from outcome import check, check_equal, run_test, say
 from record_level_2 import SECOND_PASSPHRASE
+from record_level_5 import set_prices
 from server import binary, clean_environment
 
 SOURCE = ("--from", REPOSITORY, "--passphrase-file", PASSPHRASE)
@@ -33,6 +34,8 @@ def recover(archive, directory):
     if manifest["level"] >= 2:
         (directory / PASSPHRASE).write_text(SECOND_PASSPHRASE)
     drives = DriveSet(directory, 1, shift_for(manifest))
+    if manifest["level"] >= 5:
+        set_prices(drives, "USD")  # the closed bill keeps its own list
     drives.create()
     drives.admin("backup", "restore", "--cluster", *SOURCE, "--yes", f"--wait={SECONDS}")
     drives.admin("backup", "restore", "--resume")

@@ -1,14 +1,11 @@
-"""The metadata of a node of release 0.3.0 moves to drives of its own, but only once the upgrade is finished."""
+"""A node of release 0.3.0 is upgraded and given metadata drives in one step. Its metadata moves to them, across two crashes."""
 
 from pathlib import Path
 
+from answers import check_answers
 from drive_set import SECONDS, DriveSet, shift_for, unpack
-from outcome import check, run_test, wait_until
+from outcome import run_test, wait_until
 from outside import Outside
-
-
-def has_notice(drives):
-    return any(notice["code"] == "METADATA_DRIVES_UNUSED" for notice in drives.admin("cluster", "status")["notices"])
 
 
 def body(directory):
@@ -19,21 +16,14 @@ def body(directory):
         Path(name).mkdir()
     server.environment["GABION_METADATA_DRIVES"] = "ssd{1...2}"
     drives.start()
-    server.wait_log("metadata.drives is not used yet")
-    wait_until(lambda: has_notice(drives), SECONDS, "the status says that the setting is not in use", step=0.2)
-    check(not Path("ssd1/gabion.drive").exists(), "a drive was formatted before the upgrade was finished")
-    stored = drives.client(manifest["keys"]["acme"]).get("plain", "kept/small")
-    drives.admin("upgrade", "finish", "--yes")
     server.kill()  # the level may not be in the membership file yet
     server.start()
     server.restart()
     wait_until(lambda: all("metadata=no" in (drive / "gabion.drive").read_text() for drive in server.drives), SECONDS,
                "the metadata has left the data drives", step=0.2)
-    check(not has_notice(drives), "the notice stays although the drives are in use")
     server.kill()
     server.start()
-    moved = drives.client(manifest["keys"]["acme"]).get("plain", "kept/small")
-    check(moved.ok and moved.body == stored.body, f"after the move: {moved}")
+    check_answers(drives, manifest, "after the move")
     server.stop()
     outside.stop()
 

@@ -1,6 +1,7 @@
 """gabion-sync takes over the settings, keys, databases and folders that an earlier release left. It transfers nothing that was in
 sync, carries out the changes that were waiting, and syncs new ones in both directions. Arguments: archives; by default all."""
 
+import json
 import re
 import sys
 import tomllib
@@ -10,7 +11,7 @@ from answers import differences, leaves
 from disk_api import DiskApi
 from drive_set import DriveSet, recordings, shift_for, unpack
 from outcome import check, check_equal, need, run_test, say
-from record_sync import HOME_MARK, ONE_WAY, TEAM_AFTER, lasting_status
+from record_sync import HOME_MARK, ONE_WAY, TEAM_AFTER, lasting_status, private_server
 from sync_client import Computer, check_same_tree, read_tree, write_tree
 from sync_identities import update_identities
 
@@ -85,6 +86,11 @@ def check_one_way(laptop, disk):
     check_equal(there, {"Down": ["old", "there"], "Up": ["here", "old", "there"]}, "the subfolders of the one-way folders")
 
 
+def check_trust(laptop, drives):
+    with private_server(laptop.home, drives.environment) as origin:
+        check(json.loads(laptop.run("trust", origin, "--json"))["trusted"], "the recorded CA is not trusted")
+
+
 def take_over(archive, directory):
     manifest = unpack(archive, directory)
     drives = DriveSet(directory, manifest["nodes"], shift_for(manifest))
@@ -100,6 +106,8 @@ def take_over(archive, directory):
     check_new_changes(laptop, api.disk("home-ann"))
     if archive.parent.name != "0.2.0":
         check_one_way(laptop, api.disk("one-way"))
+    if (laptop.home / "tls").exists():
+        check_trust(laptop, drives)
     drives.stop()
     say(f"{archive.parent.name}: the sync client continues")
 

@@ -1,5 +1,5 @@
-"""A release's cluster with three zones opens, and answers as that release did: before `upgrade finish`, after it, and after a
-restart. record_zones.py describes the cluster. Arguments: archives; by default all.
+"""A release's cluster with three zones opens, and answers as that release did: after the first start, after `upgrade finish`,
+and after a restart. record_zones.py describes the cluster. Arguments: archives; by default all.
 
 Each step of STEPS takes the running cluster and the manifest. The recorded answers are compared after each. They hold no health,
 class or placement, so a step may change those.
@@ -13,6 +13,7 @@ from outcome import check, check_equal, run_test, say, wait_until
 from payload import stream
 from record_drives import CODED
 from record_zones import ZONES, block_codes, standard_code, zoned_set
+from released import LEVEL
 
 
 def check_layout(drives, manifest):
@@ -22,7 +23,7 @@ def check_layout(drives, manifest):
 
 
 def before_finish(drives, manifest):
-    check_equal(drives.admin("upgrade", "status")["level"], manifest["level"], "the level of drives that were only opened")
+    check_equal(drives.level(), LEVEL, "the level of drives that were only opened")
     check_equal(standard_code(drives), manifest["standard"], "the code of STANDARD")
     check_layout(drives, manifest)
 
@@ -52,8 +53,8 @@ def advice_below_rule(drives):
     return [problem["action"] for problem in problems if problem["code"] == "PROTECTION_BELOW_RULE"]
 
 
-def follow_the_rule(drives, manifest):
-    """The upgrade has moved only the voters. The commands that health names make the data survive a zone."""
+def take_advice(drives, manifest):
+    """For a cluster from before the rule, whose codes are held. Only its voters move without a command."""
     wait_until(lambda: all("class set" in advice for advice in advice_below_rule(drives)), SECONDS, "the voters move", step=0.5)
     advice = advice_below_rule(drives)
     check("re-encode it: gabion admin class set STANDARD auto" in advice, f"health advises: {advice}")
@@ -61,12 +62,18 @@ def follow_the_rule(drives, manifest):
     check_layout(drives, manifest)
     drives.admin("class", "set", "STANDARD", "auto", "--yes")
 
+
+def follow_the_rule(drives, manifest):
+    is_held = manifest["level"] < 5
+    if is_held:
+        take_advice(drives, manifest)
+
     def is_met():
         status = drives.admin("cluster", "status")
         return status["redundancy"]["rule"]["met"] and not status["jobs"] and not advice_below_rule(drives)
 
     wait_until(is_met, SECONDS, "the data survives a zone", step=0.5)
-    check_equal(standard_code(drives), "6+3", "the code of STANDARD")
+    check_equal(standard_code(drives), "6+3" if is_held else manifest["standard"], "the code of STANDARD")
 
 
 STEPS = (before_finish, after_finish, write_and_restart, follow_the_rule, scrub)

@@ -1,5 +1,5 @@
-"""The client scripts of a release, taken from git history, pass against this server.
-Usage: released_clients.py VERSION [TEST...], with tests such as compat.rclone; by default all that the release registered.
+"""The client scripts of the previous release, taken from git history, pass against this server.
+Usage: released_clients.py [TEST...], with tests such as compat.rclone; by default all that the release registered.
 
 Each script runs once, and a failure does not stop the others. A skip is a failure. client_exceptions.py has every change to them.
 """
@@ -10,9 +10,10 @@ import subprocess
 import sys
 from pathlib import Path
 
-from client_exceptions import BREAKS, DELIBERATE, FIXED_FILES, SCRIPT_FIXES
+from changelog import check_steps
+from client_exceptions import CHANGES, SCRIPT_FIXES
 from outcome import SKIPPED, check, check_equal, run_test, say
-from released import RELEASES, REPOSITORY
+from released import COMMIT, REPOSITORY, VERSION
 from server import binary
 
 # The scripts start tools/cluster, run the manual's examples, and compare their passed cases with the manual's scoreboard.
@@ -20,16 +21,6 @@ from server import binary
 PATHS = ("tests", "tools", "docs", "conf", "gateway", ":!tests/upgrade")
 SHARED_MODULES = {"client.py", "score.py"}
 SCRIPT_SECONDS = 1800
-PRINT_TESTS = """
-function(gabion_script_test name label)
-  message(STATUS "${name};${ARGN}")
-endfunction()
-function(set_tests_properties)
-endfunction()
-set(CMAKE_CURRENT_BINARY_DIR <installed>)
-set(CMAKE_BINARY_DIR <installed>)
-include(CMakeLists.txt)
-"""
 
 
 def output_of(*command, cwd=REPOSITORY, data=b""):
@@ -39,43 +30,31 @@ def output_of(*command, cwd=REPOSITORY, data=b""):
     return done.stdout
 
 
-def extract(commit, directory, *paths):
-    output_of("tar", "--extract", "--no-same-owner", cwd=directory, data=output_of("git", "archive", commit, *paths))
+def extract(directory):
+    output_of("tar", "--extract", "--no-same-owner", cwd=directory, data=output_of("git", "archive", COMMIT, *PATHS))
 
 
-def apply_exceptions(version, directory):
+def apply_exceptions(compat):
     """Returns a line for each."""
-    lines = []
-    for fixed in FIXED_FILES:
-        if version == fixed.version:
-            extract(RELEASES[fixed.taken_from].commit, directory, f"tests/compat/{fixed.file}")
-            lines.append(f"script fix, {fixed.file} of {fixed.taken_from}: {fixed.reason}")
-    for kind, patches in (("script fix", SCRIPT_FIXES), ("deliberate change", DELIBERATE), ("KNOWN BREAK", BREAKS)):
-        for patch in patches:
-            if version in patch.versions:
-                path = directory / "tests/compat" / patch.file
-                check_equal(path.read_text().count(patch.old), 1, f"the places in {patch.file} with {patch.old!r}")
-                path.write_text(path.read_text().replace(patch.old, patch.new))
-                lines.append(f"{kind}, {patch.file}: {patch.reason}")
-    return lines
+    check_steps(CHANGES)
+    for patch in (*SCRIPT_FIXES, *CHANGES):
+        patch.apply(compat)
+    lines = [f"script fix, {fix.file}: {fix.reason}" for fix in SCRIPT_FIXES]
+    return lines + [f"deliberate change, {change.file}: {change.step}" for change in CHANGES]
 
 
 def use_current_images(directory):
     """The release's Compose files must run with this checkout's images, not with its own."""
     module = directory / "tests/support/roots.py"
-    if module.exists():
-        text, count = re.subn(r"^REPOSITORY = .*", lambda _: f"REPOSITORY = Path({str(REPOSITORY)!r})", module.read_text(), flags=re.M)
-        check_equal(count, 1, f"the definitions of REPOSITORY in {module}")
-        module.write_text(text)
+    definition = f"REPOSITORY = Path({str(REPOSITORY)!r})"
+    text, count = re.subn(r"^REPOSITORY = .*", lambda _: definition, module.read_text(), flags=re.M)
+    check_equal(count, 1, f"the definitions of REPOSITORY in {module}")
+    module.write_text(text)
 
 
 def listed_tests(compat):
-    """A line NAME;SCRIPT;ARGUMENT... for each test. Releases up to 0.3.0 registered them with CMake."""
-    table = compat.with_name("scripts.txt")
-    if not table.exists():
-        (compat / "print.cmake").write_text(PRINT_TESTS)
-        return output_of("cmake", "-P", "print.cmake", cwd=compat).decode()
-    lines = []
+    """A line NAME;SCRIPT;ARGUMENT... for each test."""
+    table, lines = compat.with_name("scripts.txt"), []
     for name, _suite, _seconds, *words in map(str.split, re.findall(r"^\w.*", table.read_text(), flags=re.M)):
         command = [word for word in words if not re.match("alone$|lock=|timeout=", word)] or [name.replace(".", "/") + ".py"]
         if command[0].startswith("compat/"):
@@ -83,18 +62,18 @@ def listed_tests(compat):
     return re.sub(r"\{build\}(/tests/compat)?", "<installed>", "\n".join(lines))
 
 
-def registered_tests(commit, compat):
+def registered_tests(compat):
     """The script and the arguments of each test, by name."""
 
     def install_folder(match):
-        """Releases share an installed SDK if they have the same sources for it."""
+        """An installed SDK is used again while the release has the same sources for it."""
         name = match[1]
         if (compat / name).exists():
-            name += "-" + output_of("git", "rev-parse", f"{commit}:tests/compat/{name}").decode()[:12]
+            name += "-" + output_of("git", "rev-parse", f"{COMMIT}:tests/compat/{name}").decode()[:12]
         return str(Path(os.environ["GABION_TOOLS"]).resolve() / "released-clients" / name)
 
     text = re.sub(r"<installed>/([-\w]+)", install_folder, listed_tests(compat))
-    tests = {name: command for name, *command in (line.removeprefix("-- ").split(";") for line in text.splitlines())}
+    tests = {name: command for name, *command in (line.split(";") for line in text.splitlines())}
     unused = {path.name for path in compat.glob("*.py")} - {Path(command[0]).name for command in tests.values()}
     check_equal(unused, SHARED_MODULES, "the scripts that no test runs")
     return tests
@@ -104,7 +83,7 @@ def run_script(name, command, directory):
     """Returns why it did not pass, or None."""
     environment = {variable: value for variable, value in os.environ.items() if variable != "GABION_WRITE_DOCS"}
     environment |= {"GABION": binary(), "GABION_TEST": name, "PYTHONPATH": str(directory / "tests/support")}
-    environment |= {"AWS_EC2_METADATA_DISABLED": "true", "GABION_RUST_SDK": "1"}  # without it, 0.1.0 skips that SDK
+    environment |= {"AWS_EC2_METADATA_DISABLED": "true"}
     with subprocess.Popen([sys.executable, *command], env=environment, stdin=subprocess.DEVNULL) as script:
         try:
             code = script.wait(SCRIPT_SECONDS)
@@ -116,24 +95,22 @@ def run_script(name, command, directory):
 
 
 def body(directory):
-    check(len(sys.argv) > 1 and sys.argv[1] in RELEASES, f"usage: released_clients.py {'|'.join(RELEASES)} [TEST...]")
     check("GABION_TOOLS" in os.environ, "set GABION_TOOLS to the build folder")
-    version, *chosen = sys.argv[1:]
-    extract(RELEASES[version].commit, directory, *PATHS)
+    chosen, compat = sys.argv[1:], directory / "tests/compat"
+    extract(directory)
     use_current_images(directory)
-    summary, failures = apply_exceptions(version, directory), []
-    tests = registered_tests(RELEASES[version].commit, directory / "tests/compat")
-    check(set(chosen) <= set(tests), f"{version} has only these tests: {' '.join(tests)}")
+    summary, failures, tests = apply_exceptions(compat), [], registered_tests(compat)
+    check(set(chosen) <= set(tests), f"{VERSION} has only these tests: {' '.join(tests)}")
     for name in chosen or tests:
-        say(f"== {name} of {version}")
+        say(f"== {name} of {VERSION}")
         before = sum(os.times()[:4])
         if problem := run_script(name, tests[name], directory):
             failures.append(f"{name} ({problem})")
         summary.append(f"{name}: {problem or 'passed'}, {sum(os.times()[:4]) - before:.0f} s of CPU time")
     if chosen:
         summary.append(f"not chosen: {' '.join(name for name in tests if name not in chosen) or 'none'}")
-    say("\n".join([f"== summary of {version}", *summary]))
-    check(not failures, f"client scripts of {version}: {', '.join(failures)}")
+    say("\n".join([f"== summary of {VERSION}", *summary]))
+    check(not failures, f"client scripts of {VERSION}: {', '.join(failures)}")
 
 
 if __name__ == "__main__":

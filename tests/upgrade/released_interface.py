@@ -1,16 +1,17 @@
-"""Every command, flag, variable, setting, route, JSON field and metric of the recorded releases is still there."""
+"""Every command, flag, variable, setting, route, JSON field and metric of the previous release is still there, unless
+interface_exceptions.py names it and CHANGELOG.md has its step."""
 
 import re
 from collections import Counter
 from pathlib import Path
 
+from changelog import check_steps
+from interface_exceptions import REMOVALS, check_interface
 from interface_tour import observe
 from outcome import check, run_test, say
-from released import REPOSITORY
+from released import REPOSITORY, VERSION
 
 PRODUCT = ("chunkserver", "client", "common", "erasure", "gateway", "maintenance", "metadata", "ring", "server", "tools")
-# The release gave this counter the wrong type. Queries do not depend on types.
-CORRECTED = {"metric process_cpu_seconds_total gauge": "metric process_cpu_seconds_total counter"}
 
 
 def literals():
@@ -21,12 +22,11 @@ def literals():
 
 
 def body(directory):
-    promised = {line for path in Path(__file__).parent.glob("*/interface.txt") for line in path.read_text().splitlines()}
-    promised = {CORRECTED.get(line, line) for line in promised}
+    check_steps(REMOVALS)
+    promised = set((Path(__file__).parent / VERSION / "interface.txt").read_text().splitlines())
     check(promised, "no interface is recorded")
     routes = {tuple(line.split()[1:]) for line in promised if line.startswith("route ")}
-    missing = sorted(promised - observe(directory, routes) - literals())
-    check(not missing, f"{len(missing)} parts of a released interface are gone:\n" + "\n".join(missing[:60]))
+    check_interface(promised, observe(directory, routes) | literals(), REMOVALS)
     say(", ".join(f"{count} {kind}s" for kind, count in sorted(Counter(line.split()[0] for line in promised).items())))
 
 

@@ -1,9 +1,8 @@
-"""The released gabion-sync keeps working with this server: while the server is upgraded under it, after `upgrade finish`, and
-beside a computer with the current client. Argument: the release's version; by default the last one."""
+"""The gabion-sync of the previous release keeps working with this server: while the server is upgraded under it, after `upgrade
+finish`, and beside a computer with the current client. The current client also works with the server of that release."""
 
 import json
 import shutil
-import sys
 import urllib.parse
 
 from disk_api import DiskApi
@@ -12,7 +11,7 @@ from operator_cli import admin, admin_json
 from outcome import check, check_equal, need, run_test, say, wait_until
 from payload import stream
 from relay import Relay
-from released import LAST, released_program
+from released import released_program
 from server import Server, binary
 from swift_api import send
 from sync_client import SECONDS, Computer, check_same_tree, read_tree
@@ -62,18 +61,18 @@ def server_upgrade(o):
     """The cursor stays valid. Otherwise the client would merge, and the deleted file would come back."""
     o.laptop.start()
     o.exchange("released")
+    o.desktop.add(f"{o.server.endpoint}/team", o.tenant.root)
+    o.desktop.write({"released/current client": b"current"})
+    check("released/current client" in o.check_agreement("before the upgrade"), "the current client has not uploaded its file")
     o.server.stop()
     o.disk.s3.close()
     (o.laptop.folder / "released/up").unlink()
     o.server.command = [binary()]
     o.server.start()
     o.exchange("upgraded")
-    status = admin_json(o.server, "upgrade", "status")
-    if status["level"] < status["newestLevel"]:
-        wait_until(lambda: admin_json(o.server, "upgrade", "status")["canFinish"], SECONDS, "the upgrade can finish", step=0.2)
-        admin(o.server, "upgrade", "finish", "--yes")
+    wait_until(lambda: admin_json(o.server, "upgrade", "status")["canFinish"], SECONDS, "the upgrade can finish", step=0.2)
+    admin(o.server, "upgrade", "finish", "--yes")
     o.exchange("finished")
-    o.desktop.add(f"{o.server.endpoint}/team", o.tenant.root)
     check("released/up" not in o.check_agreement("after the upgrade"), "a file that was deleted during the upgrade is back")
 
 
@@ -151,10 +150,8 @@ def new_members(o):
 
 
 def body(directory):
-    version = sys.argv[1] if len(sys.argv) > 1 else LAST
-    program = released_program(version, "gabion-sync")
-    with Server(directory / "server", drives=1, command=[released_program(version, "gabion")]) as server:
-        office = Office(directory, server, program)
+    with Server(directory / "server", drives=1, command=[released_program("gabion")]) as server:
+        office = Office(directory, server, released_program("gabion-sync"))
         for case in (server_upgrade, transfers, tree_changes, commands, new_members):
             say(case.__name__)
             case(office)

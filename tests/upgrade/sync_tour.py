@@ -6,7 +6,9 @@ import shutil
 
 import interface
 from disk_api import DiskApi
+from private_ca import issue_certificate
 from record_level_1 import PASSWORD, set_password
+from server import Server
 from sync_client import Computer
 from tenancy import Admin, client
 
@@ -37,15 +39,21 @@ def observe(home, server, root):
     set_password(client(server, root), "ann")
     document("login", server.endpoint, "--user", "acme/ann", stdin=PASSWORD)
     document("disks")
+    issue_certificate(home, "IP:127.0.0.1")
+    with Server(home / "tls", 1, ["--tls-certificate", str(home / "chain.pem"), "--tls-key", str(home / "key.pem")]) as private:
+        document("trust", f"https://127.0.0.1:{private.port}")
     laptop.add(f"{server.endpoint}/synced", root, "--create", "--exclude", "excluded")  # with the AWS_ variables
     disk = DiskApi.of(server, root).disk("synced")
     disk.fill({"conflict": b"there", "deleted": b"deleted"})
     disk.delete("deleted")
+    disk.put("folder/file", b"file")
     laptop.write({"conflict": b"here"})
     (laptop.folder / "unsyncable").symlink_to("conflict")
     laptop.sync()
     for command in (("status",), ("conflicts",), ("history", laptop.folder), ("history", laptop.folder / "conflict")):
         document(*command)
+    document("subfolders", laptop.folder)
+    document("add", home / "Other", f"{server.endpoint}/home-ann", "--dry-run")
     withhold(laptop, disk)
     document("status")
     shutil.rmtree(laptop.folder)
