@@ -2,8 +2,8 @@
 late, a minority changes nothing and serves nobody, and a node of an old release is told which release it needs.
 
 A step is a sync of a Raft log or a membership file, counted over all nodes from the start of the migration. strace holds each
-sync back and reports it, so the kill comes while that sync is under way. The sweep ends when the nodes get ready before the
-step. Three nodes take every third step, as `third_of` chooses; GABION_POINTS=all takes each.
+sync back and reports it, so the kill comes while that sync is under way. The sweep ends with the first kill after the
+migration. Three nodes take every third step, as `third_of` chooses; GABION_POINTS=all takes each.
 """
 
 import contextlib
@@ -29,7 +29,7 @@ from tracer import need_strace  # noqa: E402
 
 RELEASE = Path(__file__).resolve().parent / "0.1.0"
 ONE_NODE, THREE_NODES = RELEASE / "one-node-killed.tar.xz", RELEASE / "three-nodes-killed.tar.xz"  # each has two groups
-MIGRATING, MIGRATED, SERVING = "migrating the metadata", "the metadata is migrated", '"message":"serving"'
+MIGRATING, MIGRATED = "migrating the metadata", "the metadata is migrated"
 # strace cannot kill by itself here: it counts calls for each thread, and any thread of a pool may sync.
 TRACER = ["strace", "-f", "--seccomp-bpf", "-qq", "-y", "-e", "signal=none", "-e", "trace=fsync,fdatasync",
           "-e", "inject=fsync,fdatasync:delay_enter=20ms", "-o"]
@@ -60,33 +60,28 @@ def check_migrated(drives, manifest, when):
 
 
 def kill_at(drives, step):
-    """Returns whether the nodes were still starting."""
+    """Or at the end of the migration, if that comes first."""
     traces = [server.directory / "syncs" for server in drives.servers]
     for server, trace in zip(drives.servers, traces, strict=True):
         server.wrap = [*TRACER, str(trace)]
         server.start(wait=False)
 
-    def has_logged_or_ended(servers, text):
+    def has_said(text):
         for server in drives.servers:
             check(server.running(), f"{server.directory} has ended:\n{server.log_tail()}")
-        return has_logged(servers, text)
+        return has_logged(drives.servers, text)
 
     def syncs():
         return sum(len(STEP.findall(trace.read_text())) for trace in traces)
 
-    def is_serving():
-        return all(has_logged_or_ended([server], SERVING) for server in drives.servers)
-
-    wait_until(lambda: has_logged_or_ended(drives.servers, MIGRATING), SECONDS, "the migration begins", step=0.002)
+    wait_until(lambda: has_said(MIGRATING), SECONDS, "the migration begins", step=0.002)
     last = syncs() + step
-    wait_until(lambda: syncs() >= last or is_serving(), SECONDS, f"step {step} is reached", step=0.002)
-    was_starting = not is_serving()
+    wait_until(lambda: syncs() >= last or has_said(MIGRATED), SECONDS, f"step {step} is reached", step=0.002)
     for server in drives.servers:
         server.signal(signal.SIGKILL)
     drives.kill()
     for server in drives.servers:
         server.wrap = []
-    return was_starting
 
 
 def sweep(archive, directory, steps):
@@ -95,7 +90,7 @@ def sweep(archive, directory, steps):
     for step in steps:
         place, when = directory / f"{archive.name}-{step}", f"{archive.name}, killed at step {step}"
         drives, manifest = opened(archive, place)
-        was_starting = kill_at(drives, step)
+        kill_at(drives, step)
         was_migrating = not has_logged(drives.servers, MIGRATED)
         interrupted += was_migrating
         drives.start()
@@ -103,9 +98,9 @@ def sweep(archive, directory, steps):
         drives.kill()
         shutil.rmtree(place)
         say(f"{when}, {'during' if was_migrating else 'after'} the migration: all answers are unchanged")
-        if not was_starting:
+        if not was_migrating:
             break
-    check(not was_starting, f"{archive.name}: the nodes do not serve after {STEPS_MAX} steps")
+    check(not was_migrating, f"{archive.name}: the migration has not ended after {STEPS_MAX} steps")
     return interrupted
 
 
