@@ -15,10 +15,9 @@ def body(directory):
     for name in ("ssd1", "ssd2"):
         Path(name).mkdir()
     server.environment["GABION_METADATA_DRIVES"] = "ssd{1...2}"
-    drives.start()
-    server.kill()  # the level may not be in the membership file yet
     server.start()
-    server.restart()
+    server.kill()
+    server.start()
     wait_until(lambda: all("metadata=no" in (drive / "gabion.drive").read_text() for drive in server.drives), SECONDS,
                "the metadata has left the data drives", step=0.2)
     server.kill()
