@@ -238,7 +238,7 @@ Result<Change> found(ClusterState state, NodeInfo node, std::vector<DriveInfo> d
   if (state.nodes_size() != 0) return Error(Errc::already_exists, "the cluster exists");
   state.set_orphans_us(facts.now_us);
   state.set_scrubbed_us(facts.now_us);
-  if (state.automatic_class() && state.ring().empty()) {
+  if (state.automatic_class()) {
     const auto for_data = static_cast<std::size_t>(std::ranges::count(drives, false, &DriveInfo::metadata_only));
     const erasure::Profile profile = erasure::default_profile(for_data);
     state.set_data_shards(profile.data);

@@ -153,8 +153,8 @@ std::vector<doc::Notice> notices_json(const ClusterView& view) {
     doc::Notice item;
     item.code = "METADATA_DRIVES_UNUSED";
     item.message = fmt::format(
-        "{} keeps no metadata on {}, although metadata.drives says so. Finish any upgrade, check the mounts, take removed "
-        "drives out of the setting, and restart the node",
+        "{} keeps no metadata on {}, although metadata.drives says so. Check the mounts, take removed drives out of the "
+        "setting, and restart the node",
         to_string(node.id), fmt::join(node.unused_metadata_drives, ", "));
     out.push_back(std::move(item));
   }

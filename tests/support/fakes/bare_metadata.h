@@ -67,10 +67,10 @@ class BareMetadata : public metadata::Metadata {
   }
   task<Result<metadata::VersionLogPage>> version_log(Context, metadata::VersionLogRequest) override { co_return not_faked(); }
   task<Result<metadata::ChangedBuckets>> changed_buckets(Context, metadata::GroupId, metadata::ChangePosition) override {
-    co_return not_faked();
+    co_return metadata::ChangedBuckets();  // not known, so callers read everything
   }
   task<Result<metadata::DirectoryChanges>> directory_changes(Context, metadata::ChangePosition) override {
-    co_return not_faked();
+    co_return metadata::DirectoryChanges();
   }
 
  protected:

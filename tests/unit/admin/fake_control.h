@@ -6,6 +6,7 @@
 #include <mutex>
 
 #include "common/bytes.h"
+#include "common/reasons.h"
 #include "server/admin/admin_api.h"
 
 namespace gabion::test {
@@ -169,7 +170,10 @@ class FakeControl final : public serve::ClusterControl {
     }
     CO_TRY(const serve::Plan current, co_await plan(ctx, change));
     const std::lock_guard lock(mutex);
-    if (current.id != plan_id) co_return Error(Errc::conflict, "the plan is stale: the cluster has changed since; plan again");
+    if (current.id != plan_id) {
+      co_return Error(Errc::conflict, "the plan is stale: the cluster has changed since; plan again",
+                      {.reason = std::string(kStalePlan)});
+    }
     serve::Applied applied;
     applied.version = ++cluster.version;
     serve::JobView job;
@@ -284,7 +288,10 @@ class FakeControl final : public serve::ClusterControl {
   }
   task<Result<serve::SplitView>> begin_split(Context ctx, serve::SplitWish wish, std::string plan_id) override {
     CO_TRY(const serve::SplitPlan current, co_await plan_split(ctx, wish));
-    if (current.id != plan_id) co_return Error(Errc::conflict, "the plan is stale: the ranges have changed since");
+    if (current.id != plan_id) {
+      co_return Error(Errc::conflict, "the plan is stale: the ranges have changed since",
+                      {.reason = std::string(kStalePlan)});
+    }
     co_return current.split;
   }
 

@@ -191,7 +191,7 @@ TEST_CASE("reads are answered whatever the ring, and the one that is behind lear
   CHECK(pair.theirs.newest() == 9);
 }
 
-TEST_CASE("the sum of a shard is told without its bytes, and made of them where a node gives those") {
+TEST_CASE("the sum of a shard is told without its bytes") {
   Pair pair;
   const std::string text(100'000, 'x');
   REQUIRE(pair.put(text).has_value());
@@ -202,11 +202,7 @@ TEST_CASE("the sum of a shard is told without its bytes, and made of them where 
   const auto reply = pair.world.run(pair.service.handle({}, {kHere}, rpc::Method::shard_read, request.SerializeAsString(), {}));
   REQUIRE(reply.has_value());
   CHECK(reply->payload.empty());
-  Liar older;
-  older.payload = text;
-  LoopbackChannel channel(older, kHere);
-  RemoteShardStore remote(channel, kThere, pair.drive, pair.ours, pair.world.clock());
-  CHECK(pair.world.run(remote.sum({}, key_of(1))).value() == sum_of(Bytes::copy_of(text)));
+  CHECK(pair.world.run(pair.remote.sum({}, key_of(1))).value() == sum_of(Bytes::copy_of(text)));
 }
 
 TEST_CASE("errors of the drive and of the way to it are told apart from each other's codes") {

@@ -60,6 +60,10 @@ class FakeGroups final : public gabion::test::MemoryMetadata {
     if (calls_++ == failing_) co_return Error(Errc::unavailable, "this call fails");
     co_return co_await MemoryMetadata::cluster_state(ctx);
   }
+  task<Result<Revisions>> revisions(Context ctx) override {
+    if (calls_++ == failing_) co_return Error(Errc::unavailable, "this call fails");
+    co_return co_await MemoryMetadata::revisions(ctx);
+  }
   task<Result<std::vector<ManifestId>>> live_manifests(Context, GroupId group, std::vector<ManifestId>) override {
     if (calls_++ == failing_) co_return Error(Errc::unavailable, "this call fails");
     const auto known = others.find(group);

@@ -61,22 +61,6 @@ TEST_CASE("a cluster is founded by its first node, with the class that its drive
   check_refused(found(change->state, node_info(), drive_infos(7, 1), {}), Errc::already_exists, "exists");
 }
 
-TEST_CASE("drives that were served alone become the first node's, and nothing moves") {
-  std::vector<ring::Drive> drives;
-  for (std::uint64_t i = 1; i <= 6; ++i) drives.push_back({drive_id(i), 100, {"node"}});
-  ClusterState alone;
-  alone.set_ring(ring::build(ring::Ring(), drives, 6, 10)->encode());
-  alone.set_data_shards(4);
-  alone.set_parity_shards(2);
-  const auto change = found(alone, node_info(), drive_infos(1, 6), {});
-  REQUIRE(change.has_value());
-  CHECK(change->plan.ring_changes);
-  CHECK(change->plan.movement.moved == 0);
-  CHECK(change->plan.job == 0);
-  CHECK(change->state.previous_rings_size() == 0);
-  CHECK(profile(change->state) == erasure::Profile{4, 2});
-}
-
 TEST_CASE("a node that joins gets the next number and its share of the places, moved by a job of all chunk servers") {
   const ClusterState before = cluster_of(3, 4, erasure::Profile{4, 2});
   Facts facts;
@@ -136,8 +120,11 @@ TEST_CASE("after a restart a node may be elsewhere, but does not get or lose a r
   CHECK(moved->state.nodes(1).gateway() == now.gateway());
   CHECK(moved->state.ring_epoch() == state.ring_epoch());
   now.add_domain("zone-a");
-  check_refused(describe_anew(state, now, {}), Errc::invalid, "the same levels of failure domain");
+  CHECK(describe_anew(state, now, {}).has_value());  // the nodes get a further level one at a time
   for (NodeInfo& node : *state.mutable_nodes()) node.add_domain("zone-b");
+  NodeInfo shallow = now;
+  shallow.clear_domain();
+  check_refused(describe_anew(state, shallow, {}), Errc::invalid, "the same levels of failure domain");
   const auto elsewhere = describe_anew(state, now, {});
   REQUIRE(elsewhere.has_value());
   CHECK(elsewhere->state.ring_epoch() > state.ring_epoch());  // shards of a block are to be in both zones

@@ -178,7 +178,7 @@ TEST_CASE("a mirror is drained down to one drive, but not to none") {
 TEST_CASE("a drain to one drive that is taken back stops taking the redundancy off the data") {
   ClusterState state = drain_drive(cluster_of(1, 2), drive_id(2), {}).value().state;
   state = undrain_drive(state, drive_id(2), {}).value().state;
-  CHECK(last_job(state).state() == JOB_CANCELLED);
+  CHECK(find_job(state, state.narrowing().job())->state() == JOB_CANCELLED);
   CHECK(carry_on_narrowing(state, {}).value());
   CHECK(adapt_standard(state, {}).value());
   CHECK(width_of(state) == erasure::Profile{1, 1});

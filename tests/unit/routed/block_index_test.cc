@@ -341,7 +341,7 @@ TEST_CASE("a rebalance by partition") {
   std::vector<Manifest> uncommitted(60);
   for (Manifest& manifest : uncommitted) manifest = w.write(w.text_of(20'000));
   const bool moves_many = GENERATE(false, true);  // then it reads the manifests in order, instead of the index
-  const double weight = moves_many ? 0.4 : 0.05;
+  const double weight = moves_many ? 0.4 : 0.07;
   w.add_drive(weight);
   const std::size_t moving = w.misplaced();
   REQUIRE(moving > 0);
