@@ -48,7 +48,8 @@ def eventfd_writes(log):
 
 def inject(call, what, at):
     """A prefix that does `what` (signal=KILL, error=EIO) at the `at`-th call of a thread; "5+" means from the fifth on."""
-    return ["strace", "-f", "--seccomp-bpf", "-qq", "-e", "signal=none", "-e", f"trace={call}", "-e",
+    fast = [] if what.startswith("signal=") else ["--seccomp-bpf"]  # with that filter, strace injects no signal
+    return ["strace", "-f", *fast, "-qq", "-e", "signal=none", "-e", f"trace={call}", "-e",
             f"inject={call}:{what}:when={at}", "-o", "/dev/null"]
 
 

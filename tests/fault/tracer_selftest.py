@@ -30,21 +30,21 @@ def bad_points(directory, program):
     subprocess.run([*count(directory / "calls"), sys.executable, "-S", "-c", program, str(path)], check=True)
     most = most_per_thread(directory / "calls")
     check_equal(most["pwrite64"], 30, "counted writes")
-    bad = 0
+    bad = {"signal=KILL": 0, "error=EIO": 0}
     points = spread(most, 60)
     for call, at in points:
-        for what in ("signal=KILL", "error=EIO"):
+        for what in bad:
             path.write_bytes(b"-" * 3000)
             subprocess.run([*inject(call, what, at), sys.executable, "-S", "-c", program, str(path)], check=False,
                            stderr=subprocess.DEVNULL)
-            bad += len(set(path.read_bytes())) != 1
-    say(f"{2 * len(points)} points, {bad} bad")
-    return bad
+            bad[what] += len(set(path.read_bytes())) != 1
+    say(f"{len(points)} points of each kind; bad ones: {bad}")
+    return list(bad.values())
 
 
 def body(directory):
-    check_equal(bad_points(directory, SAFE), 0, "bad points of the safe program")
-    check(bad_points(directory, UNSAFE) > 0, "the unsafe program was not caught")
+    check_equal(bad_points(directory, SAFE), [0, 0], "bad points of the safe program")
+    check(all(bad_points(directory, UNSAFE)), "the unsafe program was not caught by both a kill and an error")
 
 
 if __name__ == "__main__":
