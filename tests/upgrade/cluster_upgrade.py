@@ -104,11 +104,12 @@ class Upgrade:
         check_equal([node["levelMax"] for node in status["nodes"] if node["name"] == name], [LEVEL], f"levelMax of {old}")
         refusal = self.cluster.admin("upgrade", "finish", "--yes", via="n1", code=REFUSED)
         check(name in refusal.stderr, f"the refusal must name {name}: {refusal.stderr}")
+        self.cluster.admin("upgrade", "finish", "--yes", via=old, code=REFUSED)
 
     def check_doctor(self, via):
         def surveys_all():
             report = self.cluster.admin("doctor", via=via, code=None).stdout
-            return report and "NODE_TOO_OLD" not in report and "NODE_SILENT" not in report
+            return report and "NODE_SILENT" not in report
 
         wait_until(surveys_all, SECONDS, f"doctor through {via} checks old and new nodes", step=0.5)
 

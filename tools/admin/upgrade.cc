@@ -8,6 +8,16 @@
 namespace gabion::admin {
 namespace {
 
+// The node that answers may itself run the previous release, which sees no upgrade because it knows no newer level.
+doc::Upgrade with_newer_nodes(doc::Upgrade status) {
+  for (const doc::NodeProgram& node : status.nodes) {
+    if (status.can_finish || node.level_max.value <= status.newest_level) continue;
+    status.newest_level = node.level_max.value.value_or(0);
+    status.blocked_by = fmt::format("the node that answers runs an older program than {}: upgrade it", node.name);
+  }
+  return status;
+}
+
 std::string upgrade_summary(const doc::Upgrade& status) {
   const std::uint64_t level = status.level, newest = status.newest_level;
   if (level >= newest) return fmt::format("Feature level {}: there is no upgrade to finish.\n", level);
@@ -35,7 +45,7 @@ int upgrade_status(Session& session) {
                stops ? (*stops ? "yes" : "no") : "-"});
   }
   const int exit = session.show_table(answer, [&table](const auto&) { return table; });
-  if (answer.exit == Exit::ok && !session.options.json) session.note(upgrade_summary(answer.value));
+  if (answer.exit == Exit::ok && !session.options.json) session.note(upgrade_summary(with_newer_nodes(answer.value)));
   return exit;
 }
 
@@ -46,8 +56,8 @@ int upgrade_finish(Session& session) {
   if (needs_consent && !session.terminal.confirm("The previous release will no longer open this cluster. Finish the upgrade?")) {
     return session.not_confirmed("the upgrade was not finished");
   }
-  if (!status.value.can_finish && !status.value.blocked_by.empty()) {
-    return session.fail(Exit::refused, "the upgrade cannot be finished: " + status.value.blocked_by);
+  if (const std::string obstacle = with_newer_nodes(status.value).blocked_by; !obstacle.empty()) {
+    return session.fail(Exit::refused, "the upgrade cannot be finished: " + obstacle);
   }
   return show(session, call(session, doc::kFinishUpgrade),
               [](const Session&, const doc::Upgrade& done) { return fmt::format("level\t{}\n", done.level); });

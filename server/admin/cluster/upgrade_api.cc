@@ -79,7 +79,8 @@ std::string UpgradeApi::obstacle(const Survey& survey) {
   std::vector<std::string> reasons;
   for (const NodeProgram& node : survey.nodes) {
     if (!node.up) {
-      reasons.push_back(fmt::format("{} does not answer: start it, or mark it out", to_string(node.node)));
+      reasons.push_back(fmt::format("{0} does not answer: start it; if it is permanently lost: gabion admin node give-up {0}",
+                                    to_string(node.node)));
     } else if (node.level_max < metadata::kNewestLevel) {
       reasons.push_back(fmt::format("{} runs {}, which supports level {} at most: upgrade it", to_string(node.node), node.program,
                                     node.level_max));
