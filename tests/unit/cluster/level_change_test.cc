@@ -26,6 +26,7 @@ struct OldCluster {
   Level level() { return sim.run(metadata.MemoryMetadata::cluster_state({}))->state.level(); }
   std::vector<Level> group_levels() const {
     std::vector<Level> levels;
+    levels.reserve(metadata.others.size());
     for (const auto& [id, group] : metadata.others) levels.push_back(group.level);
     return levels;
   }
