@@ -96,7 +96,6 @@ task<Result<void>> LocalGroup::open(StateStorage& storage, MirroredLog& log, raf
   CO_TRY(made->raft, co_await node.open_group(id(), host, std::move(founders)));
   replica_.store(replicas_.emplace_back(std::move(made)).get(), std::memory_order_release);
   open_.store(true, std::memory_order_release);
-  if (host.copy_needed()) node.checkpoint_soon();
   co_return Result<void>();
 }
 

@@ -138,6 +138,9 @@ task<Result<void>> LocalMetadata::open_group(GroupId id, std::vector<raft::Membe
   auto opened = co_await member(id).open(states_->of(id), *log_, *node_, std::move(founders));
   opening_.erase(id);
   unknown_.erase(id);
+  // Also for the older groups, which could not be copied until this one was open: see may_copy().
+  const auto needs_copy = [](const LocalGroup* group) { return group->state().copy_needed(); };
+  if (opened && std::ranges::any_of(groups(), needs_copy)) node_->checkpoint_soon();
   if (!opened || id == kRootGroup) co_return opened;
   if (member(id).state().applied() < raft::kBaseIndex) {
     ++joined_;

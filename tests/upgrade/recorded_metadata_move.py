@@ -17,6 +17,8 @@ def body(directory):
     server.environment["GABION_METADATA_DRIVES"] = "ssd{1...2}"
     server.start()
     server.kill()
+    # The kill may or may not have interrupted the first copy of group 0, so the test always takes the mark of one away.
+    Path("ssd2/metadata/state/current").unlink(missing_ok=True)
     server.start()
     wait_until(lambda: all("metadata=no" in (drive / "gabion.drive").read_text() for drive in server.drives), SECONDS,
                "the metadata has left the data drives", step=0.2)
