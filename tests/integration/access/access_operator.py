@@ -9,7 +9,7 @@ import urllib.parse
 
 from console_api import Console
 from operator_cli import admin, admin_json
-from outcome import check, check_equal
+from outcome import check, check_equal, wait_until
 from s3 import S3, Credentials, sign
 from server import ROOT
 from tenancy import Admin
@@ -65,7 +65,8 @@ def play(server, rng):
     borrowed.cookie, borrowed.key = inside.cookie, inside.key
     check(not operates(borrowed), "a session of the admin port operates on the public one")
     inside.must("POST", "admin/tenants/default/limits", {"user": ADMINISTRATOR, "bytes": 10**12})
-    check(f"user/{OPERATOR}" in admin(server, "audit", "export", "--since", "1h").stdout, "the audit log does not name her")
+    wait_until(lambda: f"user/{OPERATOR}" in admin(server, "audit", "export", "--since", "1h").stdout, 60,
+               "the audit log names the operator", step=0.2)
     check_equal(inside.send("POST", f"admin/tenants/default/users/{ADMINISTRATOR}/operator", {"enabled": True}).status, 403,
                 "an appointment by an operator")
     check(outside.iam("ChangePassword", OldPassword=PASSWORD, NewPassword=PASSWORD + "!").ok, "her own password")

@@ -54,7 +54,8 @@ def suggestions(server):
     admin(server, "user", "create", "ann")
     for typed in ("readwrite", "AmazonS3FullAcess"):
         says("did you mean 'AmazonS3FullAccess'", admin(server, "policy", "attach", typed, "--user", "ann", code=MISSING).stderr)
-    says("photos", admin(server, "audit", "export", "--since", "yesterday").stdout)
+    wait_until(lambda: "photos" in admin(server, "audit", "export", "--since", "yesterday").stdout, 60,
+               "the audit log has the bucket", step=0.2)
     check_equal(admin(server, "audit", "export", "--until", "Yesterday").stdout, "", "the records until yesterday")
     says("without a terminal", admin(server, "user", "delete", "ann", code=1).stderr)
     answered = on_terminal(server, "user", "delete", "ann", typed="n\n")

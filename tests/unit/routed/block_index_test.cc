@@ -338,10 +338,10 @@ TEST_CASE("the check of a drive") {
 TEST_CASE("a rebalance by partition") {
   IndexWorld w;
   w.fill();
-  std::vector<Manifest> uncommitted(60);
+  std::vector<Manifest> uncommitted(61);
   for (Manifest& manifest : uncommitted) manifest = w.write(w.text_of(20'000));
   const bool moves_many = GENERATE(false, true);  // then it reads the manifests in order, instead of the index
-  const double weight = moves_many ? 0.4 : 0.07;
+  const double weight = moves_many ? 0.4 : 0.05;
   w.add_drive(weight);
   const std::size_t moving = w.misplaced();
   REQUIRE(moving > 0);
