@@ -67,7 +67,9 @@ def changed_since(base: str) -> set[Path]:
 
 @functools.cache
 def used_by(path: Path) -> list[Path]:
-    """The modules that a file imports, and the browser scripts that it starts."""
+    """The modules that a file imports, and the browser scripts that it starts. For a C++ source, the files beside it."""
+    if path.suffix == ".cc":
+        return [each for each in path.parent.iterdir() if each.is_file()]
     text = path.read_text() if path.suffix in (".py", ".mjs") else ""
     modules = re.findall(r"^\s*(?:from|import) (\w+)", text, re.M) if path.suffix == ".py" else []
     found = [folder / f"{module}.py" for module in modules for folder in (path.parent, SUPPORT)]
@@ -76,6 +78,12 @@ def used_by(path: Path) -> list[Path]:
         found += [path.with_suffix(".mjs")]
         found += [BROWSER_SCRIPTS / f"{name}.mjs" for name in re.findall(r'run_script\([^"]*"(\w+)"', text)]
     return [each for each in found if each.is_file()]
+
+
+def changed_or_due(names: list[str]) -> list[str]:
+    """Those of the files whose folder has a change or is in the share that is due."""
+    changed, shares = {path.parent for path in changed_since(base_commit())}, due_shares()
+    return [name for name in names if Path(name).parent in changed or share_of(os.path.dirname(name)) in shares]
 
 
 def files_of(command: list[str]) -> set[Path]:

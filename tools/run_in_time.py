@@ -3,7 +3,8 @@
     run_in_time.py PRESET SLOTS REPORTS LABEL...
 
 GABION_DEADLINE, in seconds since 1970, is when the further scripts should have ended. Without it none starts. ctest can end a run
-only by killing its tests, so this program decides when each test starts, and runs it through a ctest of its own.
+only by killing its tests, so this program decides when each test starts, and runs it through a ctest of its own. A rotating C++
+test is built when it starts.
 """
 
 import json
@@ -22,7 +23,8 @@ import rotation
 
 ROTATING = {"medium", "slow"}
 GRACE_SECONDS = 600  # how long after the deadline a script of the due share may end
-UNLISTED_SECONDS = 30
+UNLISTED_SECONDS = 40
+BUILD_LOCK = "build"
 
 
 @dataclass(eq=False)
@@ -42,9 +44,13 @@ def read_tests(preset: str, slots: int) -> list[Test]:
     tests = []
     for test in json.loads(subprocess.check_output(["ctest", "--preset", preset, "--show-only=json-v1"]))["tests"]:
         has = {each["name"]: each["value"] for each in test.get("properties", [])}
-        tests.append(Test(test["name"], test.get("command", []), set(has.get("LABELS", [])), set(has.get("RESOURCE_LOCK", [])),
+        name, labels, locks = test["name"], set(has.get("LABELS", [])), set(has.get("RESOURCE_LOCK", []))
+        sources = [label.removeprefix("source=") for label in labels if label.startswith("source=")]  # of a C++ test
+        if sources and labels & ROTATING:
+            locks.add(BUILD_LOCK)
+        tests.append(Test(name, [name, *sources] if sources else test["command"], labels, locks,
                           slots if has.get("RUN_SERIAL") else min(slots, has.get("PROCESSORS", 1)),
-                          int(listed.get(test["name"], UNLISTED_SECONDS))))
+                          int(listed.get(name, UNLISTED_SECONDS))))
     return tests
 
 
@@ -121,11 +127,16 @@ class Schedule:
 
 
 def run(schedule: Schedule, preset: str, reports: Path) -> bool:
-    def run_test(name: str) -> subprocess.CompletedProcess[str]:
-        command = ["ctest", "--preset", preset, "-R", f"^{re.escape(name)}$", "--no-tests=error",
-                   "--test-output-size-passed", "1000000", "--output-junit", str(reports / f"{name}.xml")]
+    def call(*command: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                               errors="replace")
+
+    def run_test(test: Test) -> subprocess.CompletedProcess[str]:
+        # tools/build would configure again, and so rewrite the list of tests while other tests start.
+        if BUILD_LOCK in test.locks and (built := call("ninja", "-C", f"build/{preset}", "-j1", test.name)).returncode != 0:
+            return built
+        return call("ctest", "--preset", preset, "-R", f"^{re.escape(test.name)}$", "--no-tests=error",
+                    "--test-output-size-passed", "1000000", "--output-junit", str(reports / f"{test.name}.xml"))
 
     passed = True
     futures: dict[Future[subprocess.CompletedProcess[str]], Test] = {}
@@ -133,7 +144,7 @@ def run(schedule: Schedule, preset: str, reports: Path) -> bool:
         while True:
             while test := schedule.start_next(time.time()):
                 print(f"Start {test.name} ({test.reason})", flush=True)
-                futures[pool.submit(run_test, test.name)] = test
+                futures[pool.submit(run_test, test)] = test
             if not futures:
                 return passed
             for future in wait(futures, return_when=FIRST_COMPLETED).done:

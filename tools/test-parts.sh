@@ -41,7 +41,7 @@ script_part() {  # GROUP INDEX COUNT: every COUNT-th script of a group
 }
 
 tidy_with_windows() {
-  tidy
+  GABION_SHARE=all tidy
   stage "build the client for Windows" tools/package windows
   checked "clang-tidy for Windows" tools/lint --tidy-windows
 }

@@ -120,7 +120,7 @@ def tidy(names: list[str], build: Path) -> bool:
     for files in folders.values():
         if not (mark := passed_mark(files, build)).exists():
             units[unit_of(files[0])][mark] = files
-    print(f"clang-tidy: {sum(map(len, units.values()))} of {len(folders)} folders have changed", flush=True)
+    print(f"clang-tidy: {sum(map(len, units.values()))} of {len(folders)} folders have yet to pass", flush=True)
     TIDY_CACHE.mkdir(parents=True, exist_ok=True)
     if any(name.startswith(PRECOMPILED_FOR) for name in units) and not precompile(build):
         return False

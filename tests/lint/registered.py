@@ -117,6 +117,7 @@ def support_index_errors(support):
 
 def feature_errors(root, scripts):
     features = rotation.read_features(root)
+    scripts = scripts | {str(path): path for kind in ("sim", "unit") for path in root.glob(f"tests/{kind}/*/CMakeLists.txt")}
     for path, words in features.items():
         if not (root / path).exists():
             yield f"{rotation.FEATURES}: {path} does not exist"

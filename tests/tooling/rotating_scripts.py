@@ -20,6 +20,12 @@ add_custom_target(ci_tests)
 enable_testing()
 add_subdirectory(tests)
 """
+PROGRAM = """
+include(scripts.cmake)
+add_executable(model_sim EXCLUDE_FROM_ALL sim/swift/model.cc)
+add_test(NAME model_sim COMMAND model_sim)
+set_tests_properties(model_sim PROPERTIES LABELS "sim;medium;source=sim/swift/model.cc")
+"""
 FEATURES = "common fault\ngateway/swift swift\nweb web\nweb/src/upload web.uploads\n"
 FAULTS = [f"fault.plain{number}" for number in range(8)]
 FILES = {"integration.swift_one": "integration/swift/swift_one.py", "integration.swift_two": "integration/swift/swift_two.py",
@@ -131,6 +137,30 @@ def deadline(project):
     check("web.uploads" in project.more(20, GABION_SHARE="none"), "the script that outlasts the deadline did not start")
 
 
+def programs(project):
+    """A rotating C++ test is built when its turn comes, and clang-tidy's folders follow the same changes and shares."""
+    project.write("tests/CMakeLists.txt", PROGRAM)
+    project.write("tests/sim/swift/model.cc", "int main() {}\n")
+    project.write("tests/sim/swift/model.h", "")
+    for _ in range(3):
+        project.commit(4)
+    output = project.run("tools/test", "--more", GABION_SHARE="none", says=["model_sim"])
+    check("Start model_sim" not in output and not list(project.root.glob("build/**/model_sim")), "it was built out of turn")
+    later = {"GABION_SHARE": "none", "GABION_DEADLINE": str(int(time.time()) + HOUR)}
+    project.write("tests/web/uploads.py", "")
+    project.change("gateway/swift/bulk.cc")
+    project.run("tools/test", "--more", says=["Start model_sim (of a changed feature)"], **later)
+    project.write("tests/sim/swift/model.cc", "int main() { return missing; }\n")
+    project.run("tools/test", "--more", fails=True, says=["Start model_sim (changed)", "undeclared identifier"], **later)
+
+    def chosen(share):
+        code = "import rotation; print(*rotation.changed_or_due(['gateway/swift/other.cc', 'ring/ring.cc']))"
+        return project.run(sys.executable, "-Bc", code, PYTHONPATH="tools", GABION_SHARE=share).split()
+
+    check_equal(chosen("none"), ["gateway/swift/other.cc"], "the files in changed folders")
+    check_equal(chosen(str(share_of("ring"))), ["gateway/swift/other.cc", "ring/ring.cc"], "the files with a folder that is due")
+
+
 def slots_and_locks(_):
     def starts(*tests):
         """In simulated time, in which each test takes twice its listed seconds."""
@@ -171,7 +201,7 @@ def stages(project):
 
 def body(directory):
     project = Project(directory)
-    for case in (slots_and_locks, guarantee, order, deadline, stages):
+    for case in (slots_and_locks, guarantee, order, deadline, programs, stages):
         say(case.__name__)
         case(project)
 
