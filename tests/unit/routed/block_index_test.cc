@@ -338,7 +338,9 @@ TEST_CASE("the check of a drive") {
 TEST_CASE("a rebalance by partition") {
   IndexWorld w;
   w.fill();
-  std::vector<Manifest> uncommitted(61);
+  // Few partitions move, so it takes many blocks for some to lie in them.
+  for (int i = 0; i < 100; ++i) w.put_bytes(w.names.emplace_back("more" + std::to_string(i)), w.text_of(20'000));
+  std::vector<Manifest> uncommitted(150);
   for (Manifest& manifest : uncommitted) manifest = w.write(w.text_of(20'000));
   const bool moves_many = GENERATE(false, true);  // then it reads the manifests in order, instead of the index
   const double weight = moves_many ? 0.4 : 0.05;
