@@ -159,8 +159,7 @@ class Upgrade:
             check_equal(cluster.s3(name).get(BUCKET, "seed/300-0").status, 503, f"a GET from the old binary on {name}")
         except Unknown:
             say(f"the old binary does not answer on {name}: {cluster.log_tail(name, 1)}")
-        if running():
-            cluster.kill(name, signal="TERM")
+        cluster.tool("kill", name, "--signal", "TERM", code=None)  # it may exit by itself at any moment
         cluster.tool("start", name, "--binary", binary())
         cluster.wait_up(seconds=SECONDS)
 
