@@ -115,7 +115,8 @@ class NodeGroup final : public RaftGroup, private Library::Host {
   void write_hard_state(const HardState& hard) override;
   void write_truncate(std::uint64_t from) override;
   void write_entries(std::uint64_t first, const std::vector<EntryView>& entries) override;
-  void install(NodeId from, const Snapshot& snapshot) override;
+  bool has_state_for(NodeId from, const Message& announcement) override;
+  void install(const Snapshot& snapshot) override;
   void send(NodeId to, const Message& message) override;
   bool has_base() const;
   bool ignores_since_drop(const Message& message) const;
@@ -160,7 +161,8 @@ class NodeGroup final : public RaftGroup, private Library::Host {
   task<void> apply_one(Committed entry);
   task<void> wait_applied(std::uint64_t index);
   void set_applied(std::uint64_t index);
-  task<void> install_state(NodeId from, Snapshot snapshot);
+  task<void> fetch_state(NodeId from, Message announcement);
+  void skip_applied();
 
   // Reads (group_read.cc)
   void add_reader(Reader* reader);
@@ -226,7 +228,7 @@ class NodeGroup final : public RaftGroup, private Library::Host {
   std::deque<Committed> committed_;
   std::size_t committed_bytes_ = 0;
   std::uint64_t next_committed_ = 1;
-  std::optional<std::pair<NodeId, Snapshot>> to_install_;
+  std::optional<std::pair<NodeId, Message>> fetching_;  // the announced snapshot, until its transfer has ended
   Turn state_turn_;  // of what replaces the whole state and of what copies it
   bool submitting_ = false;
   bool looking_for_spare_ = false;

@@ -270,14 +270,13 @@ void NodeGroup::apply(std::uint64_t index, std::string_view data) {
 
 task<void> NodeGroup::apply_all() {
   while (!closing_) {
-    if (to_install_) {
-      const auto install = *std::exchange(to_install_, std::nullopt);
-      co_await install_state(install.first, install.second);
-    } else if (!committed_.empty()) {
+    if (!committed_.empty()) {
       Committed entry = std::move(committed_.front());
       committed_.pop_front();
       committed_bytes_ -= entry.data.size();
       co_await apply_one(std::move(entry));
+    } else if (fetching_) {
+      co_await fetch_state(fetching_->first, fetching_->second);
     } else {
       apply_idle_ = true;
       co_await apply_work_.wait();
@@ -350,49 +349,60 @@ task<void> NodeGroup::wait_applied(std::uint64_t index) {
   co_await applied.wait();
 }
 
-void NodeGroup::install(NodeId from, const Snapshot& snapshot) {
-  newest_term_ = std::max(newest_term_, snapshot.term);
-  // All that waits to be applied is in the snapshot too.
-  committed_.clear();
-  committed_bytes_ = 0;
-  sizes_.clear();
-  memory_ = 0;
-  // Also what this node proposed: nobody applies it here, so that its results are lost.
-  const auto beyond = in_flight_.upper_bound(snapshot.index);
-  for (auto it = in_flight_.begin(); it != beyond; it = in_flight_.erase(it)) {
-    tell(it->second, Error(Errc::unknown_outcome, "this replica's state is being replaced by a snapshot from another member"));
-  }
-  first_in_memory_ = snapshot.index + 1;
-  next_committed_ = snapshot.index + 1;
-  to_install_.emplace(from, snapshot);
+bool NodeGroup::has_state_for(NodeId from, const Message& announcement) {
+  if (fetching_) return false;
+  if (state_.applied() >= announcement.last_index) return true;
+  fetching_.emplace(from, announcement);
   if (std::exchange(apply_idle_, false)) apply_work_.set();
+  return false;
 }
 
-// There is no way to tell the library that it did not work, so it is tried until it does, from whoever leads by then.
-task<void> NodeGroup::install_state(NodeId from, Snapshot snapshot) {
-  while (usable() && !closing_) {
-    Result<void> installed;
-    {
-      const auto turn = co_await state_turn_.take();
-      // A state that has it all already may be ahead of the other one, which has not applied what it knows of yet.
-      if (state_.applied() < snapshot.index) installed = co_await state_.install(from, snapshot.index);
-    }
-    if (closing_ || failure_) co_return;
-    if (installed) {
-      next_committed_ = std::max(next_committed_, state_.applied() + 1);
-      set_applied(state_.applied());
-      journal_.write_snapshot(id_, snapshot, [this] {
-        if (!usable()) return;
-        library_.installed();
-        follow();
-      });
-      co_return;
-    }
-    LOG(warn, "metadata", "cannot install the snapshot from another member, will retry", field("group", id_),
-        field("from", to_string(from)), field("error", installed.error().message));
-    co_await clock_.sleep(kInstallRetry);
-    if (const NodeId leader = library_.leader(); leader != NodeId{} && leader != self_) from = leader;
+// The log stays as it is meanwhile, so this replica votes like any other that is behind. The state that arrives has only
+// committed entries, which every later leader has too. After a failure, the leader's next announcement starts another transfer.
+task<void> NodeGroup::fetch_state(NodeId from, Message announcement) {
+  const auto is_abandoned = [this, from] { return !usable() || (library_.leader() != from && library_.leader() != NodeId{}); };
+  Result<void> fetched;
+  {
+    const auto turn = co_await state_turn_.take();
+    const std::uint64_t index = announcement.last_index;
+    if (usable() && state_.applied() < index) fetched = co_await state_.install(from, index, is_abandoned);
   }
+  if (!fetched && usable()) {
+    LOG(warn, "metadata", "cannot install the snapshot from another member, will retry", field("group", id_),
+        field("from", to_string(from)), field("error", fetched.error().message));
+    if (!is_abandoned()) co_await clock_.sleep(kInstallRetry);
+  }
+  fetching_.reset();
+  if (!fetched || !usable()) co_return;
+  skip_applied();
+  library_.receive(from, announcement);
+  follow();
+}
+
+// Skips the entries that a fetched state has already. The results of this node's own proposals among them are lost.
+void NodeGroup::skip_applied() {
+  const std::uint64_t applied = state_.applied();
+  for (; !committed_.empty() && committed_.front().index <= applied; committed_.pop_front()) {
+    committed_bytes_ -= committed_.front().data.size();
+  }
+  const auto beyond = in_flight_.upper_bound(applied);
+  for (auto it = in_flight_.begin(); it != beyond; it = in_flight_.erase(it)) {
+    tell(it->second, Error(Errc::unknown_outcome, "this replica's state was replaced by a snapshot from another member"));
+  }
+  next_committed_ = std::max(next_committed_, applied + 1);
+  set_applied(applied);
+}
+
+void NodeGroup::install(const Snapshot& snapshot) {
+  newest_term_ = std::max(newest_term_, snapshot.term);
+  sizes_.clear();
+  memory_ = 0;
+  first_in_memory_ = snapshot.index + 1;
+  journal_.write_snapshot(id_, snapshot, [this] {
+    if (!usable()) return;
+    library_.installed();
+    follow();
+  });
 }
 
 task<void> NodeGroup::drain() {

@@ -14,6 +14,7 @@
 //   - a member commits its own entries behind those that a message confirms: what is said to be committed ends with them
 //   - entries that contradict committed ones are freed twice: they are dropped, and the host is told
 //   - a leader of a quiet group delays each entry until the next heartbeat: members get longer to answer, see Impl::tick()
+//   - a member that installs a snapshot neither votes nor stands: the library gets the snapshot only once the state has arrived
 //   - failed writes hang silently: a Host never reports one, it stops
 // One thread. The host's functions are called from within the calls below and must not call back.
 #pragma once
@@ -50,8 +51,11 @@ class Library {
     virtual void write_hard_state(const HardState& hard) = 0;
     virtual void write_truncate(std::uint64_t from) = 0;
     virtual void write_entries(std::uint64_t first, const std::vector<EntryView>& entries) = 0;
-    // The state is to become one that holds everything up to the snapshot, as `from` has it; installed() follows.
-    virtual void install(NodeId from, const Snapshot& snapshot) = 0;
+    // Whether the state holds everything up to the announced snapshot. If not, the host fetches it, and then passes the
+    // announcement to receive() again.
+    virtual bool has_state_for(NodeId from, const Message& announcement) = 0;
+    // The log begins anew behind a snapshot that the state holds; installed() follows when that is durable.
+    virtual void install(const Snapshot& snapshot) = 0;
     // Goes out when everything written before is durable.
     virtual void send(NodeId to, const Message& message) = 0;
     // The command entry `index` is committed. Indexes that are passed over are of entries without commands.

@@ -50,7 +50,6 @@ struct Library::Impl {
   bool taking = false;
   raft_io_snapshot_put* installing = nullptr;
   Snapshot to_install;
-  NodeId install_from{};
 
   // Since when a member has reported nothing but a log that is shorter than what it had confirmed in this term.
   struct Shortfall {
@@ -72,9 +71,11 @@ struct Library::Impl {
   bool has_lost_log(NodeId from, const Message& message);
   void note_term(std::uint64_t index, std::uint64_t term);  // of the log's last entry
   std::optional<std::uint64_t> contradiction(const Message& message) const;
+  bool needs_snapshot(const Message& announcement) const;
   bool expected(NodeId from, const Message& message) const;
   void receive_entries(NodeId from, const Message& message);
   void receive_entries(NodeId from, const Message& message, std::size_t begin, std::size_t end);
+  void receive_heartbeat(NodeId from, std::uint64_t term);
   void receive_other(NodeId from, const Message& message);
   void hand_in(raft_message& message, NodeId from);
   // After every call: callbacks that were put off, and the requests that are completed.

@@ -211,7 +211,7 @@ int Library::Impl::put_snapshot(raft_io_snapshot_put* request, const raft_snapsh
     terms = {{given.index, given.term}};
     installing = request;
     to_install = given;
-    host.install(install_from, given);
+    host.install(given);
     return 0;
   }
   // Only memory is given back: what of the log must stay on the drives is the journal's business.
@@ -350,6 +350,14 @@ std::optional<std::uint64_t> Library::Impl::contradiction(const Message& message
   return std::nullopt;
 }
 
+// Whether the library would replace the log by the snapshot.
+bool Library::Impl::needs_snapshot(const Message& announcement) const {
+  const std::uint64_t index = announcement.last_index;
+  if (announcement.term < raft.current_term || (snapshot && snapshot->index >= index)) return false;
+  const auto later = terms.upper_bound(index);
+  return index > raft_last_index(&raft) || later == terms.begin() || std::prev(later)->second != announcement.last_term;
+}
+
 // Whether the library expects such a message in the state it is in.
 bool Library::Impl::expected(NodeId from, const Message& message) const {
   if (!started || closed || from == self || raft.state == RAFT_UNAVAILABLE) return false;
@@ -379,7 +387,9 @@ void Library::receive(NodeId from, const Message& message) {
     return impl_->receive_other(from, later);
   }
   if (!impl_->expected(from, message)) return;
-  if (message.kind != Message::Kind::append_entries) impl_->receive_other(from, message);
+  const bool installs = message.kind == Message::Kind::install_snapshot && impl_->needs_snapshot(message);
+  if (installs && !impl_->host.has_state_for(from, message)) impl_->receive_heartbeat(from, message.term);
+  else if (message.kind != Message::Kind::append_entries) impl_->receive_other(from, message);
   else if (const auto index = impl_->contradiction(message)) impl_->host.diverged(from, *index);
   else impl_->receive_entries(from, message);
 }
@@ -419,6 +429,14 @@ void Library::Impl::receive_entries(NodeId from, const Message& message, std::si
   hand_in(in, from);
 }
 
+// Makes `from` the known leader, and answers it without confirming any entry.
+void Library::Impl::receive_heartbeat(NodeId from, std::uint64_t term) {
+  Message heartbeat;
+  heartbeat.kind = Message::Kind::append_entries;
+  heartbeat.term = term;
+  receive_entries(from, heartbeat, 0, 0);
+}
+
 void Library::Impl::receive_other(NodeId from, const Message& message) {
   raft_message in{};
   in.type = static_cast<raft_message_type>(message.kind);
@@ -443,7 +461,6 @@ void Library::Impl::receive_other(NodeId from, const Message& message) {
       in.install_snapshot.conf_index = message.members_index;
       to_configuration(message.members, in.install_snapshot.conf);
       in.install_snapshot.data = descriptor();
-      install_from = from;
       break;
     default: in.timeout_now = {message.version, message.term, message.last_index, message.last_term}; break;
   }

@@ -99,7 +99,8 @@ class ReplicatedState {
   // What the place of the state has room for.
   virtual Room room() { return Room::ample; }
   // Replaces the state by the one of `from`, which holds at least everything up to `index`. Durable and swapped in whole.
-  virtual task<Result<void>> install(NodeId from, std::uint64_t index) = 0;
+  // An interrupted transfer is retried for a while, unless it `is_abandoned`.
+  virtual task<Result<void>> install(NodeId from, std::uint64_t index, std::function<bool()> is_abandoned) = 0;
 };
 
 // Group with what only a replicated one has. propose() and read_barrier() answer not_leader anywhere but at the leader.

@@ -185,7 +185,7 @@ task<Result<PinnedState>> StateHost::pin() {
   co_return pinned;
 }
 
-task<Result<void>> StateHost::install(NodeId from, std::uint64_t index) {
+task<Result<void>> StateHost::install(NodeId from, std::uint64_t index, std::function<bool()> is_abandoned) {
   if (applied() >= index) co_return Result<void>();
   if (options_.fetch == nullptr) co_return Error(Errc::unavailable, "this node cannot fetch a snapshot from another node");
   std::size_t drive = 0;
@@ -196,7 +196,8 @@ task<Result<void>> StateHost::install(NodeId from, std::uint64_t index) {
   }
   // Beside what is here, which serves until the other one is whole.
   CO_TRY(const auto import, co_await run_for(drive, options_.background, [this, drive] { return storage_.import_to(drive); }));
-  CO_TRY(const std::uint64_t holds, co_await options_.fetch->fetch(from, options_.group, index, *import));
+  CO_TRY(const std::uint64_t holds,
+         co_await options_.fetch->fetch(from, options_.group, index, *import, std::move(is_abandoned)));
   const auto turn = co_await turn_.take();
   co_return co_await replace(drive, *import, holds);
 }

@@ -22,8 +22,9 @@ class StateFetch {
  public:
   virtual ~StateFetch() = default;
   // Brings a state of `from` that holds at least everything up to `index` into `import`, whole and durable; gives the index
-  // that it holds. The import may then be committed.
-  virtual task<Result<std::uint64_t>> fetch(NodeId from, raft::GroupId group, std::uint64_t index, StateImport& import) = 0;
+  // that it holds. The import may then be committed. `is_abandoned` is as in ReplicatedState::install(), and may be empty.
+  virtual task<Result<std::uint64_t>> fetch(NodeId from, raft::GroupId group, std::uint64_t index, StateImport& import,
+                                            std::function<bool()> is_abandoned) = 0;
 };
 
 }  // namespace gabion::metadata

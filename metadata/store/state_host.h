@@ -100,7 +100,7 @@ class StateHost final : public raft::ReplicatedState {
   task<Result<std::vector<std::string>>> apply(std::uint64_t index, std::vector<std::string> commands) override;
   Duration blocked_for() const override;
   task<Result<std::uint64_t>> persist() override;
-  task<Result<void>> install(NodeId from, std::uint64_t index) override;
+  task<Result<void>> install(NodeId from, std::uint64_t index, std::function<bool()> is_abandoned) override;
   bool is_first_copy_due() const override;
   Room room() override;
 

@@ -179,13 +179,13 @@ task<void> StateSource::stop() {
 
 // --- StateFetcher ---
 
-StateFetcher::Patience StateFetcher::fresh() const {
-  return {options_.clock->now() + options_.patience, Backoff(kPauseFirst, kPauseMost)};
+StateFetcher::Patience StateFetcher::fresh(std::function<bool()> is_abandoned) const {
+  return {options_.clock->now() + options_.patience, Backoff(kPauseFirst, kPauseMost), std::move(is_abandoned)};
 }
 
 task<Result<void>> StateFetcher::wait(Patience& patience, const Error& why) {
   if (options_.cancelled && options_.cancelled()) co_return Error(Errc::cancelled, "the snapshot transfer was stopped");
-  if (options_.clock->now() >= patience.until) co_return why;
+  if (options_.clock->now() >= patience.until || (patience.is_abandoned && patience.is_abandoned())) co_return why;
   co_await options_.clock->sleep(patience.backoff.next(options_.clock->now()));
   co_return Result<void>();
 }
@@ -197,8 +197,9 @@ Context StateFetcher::call_context() const {
   return ctx;
 }
 
-task<Result<std::uint64_t>> StateFetcher::fetch(NodeId from, raft::GroupId group, std::uint64_t index, StateImport& import) {
-  Patience patience = fresh();
+task<Result<std::uint64_t>> StateFetcher::fetch(NodeId from, raft::GroupId group, std::uint64_t index, StateImport& import,
+                                                std::function<bool()> is_abandoned) {
+  Patience patience = fresh(std::move(is_abandoned));
   for (;;) {
     rpc::Channel* channel = options_.peers->find(from);
     if (channel == nullptr) {
@@ -289,7 +290,7 @@ task<Result<void>> StateFetcher::fetch_file(rpc::Channel& channel, std::uint64_t
         return import.write(piece.file, piece.offset, bytes);
       }));
       offset = piece.offset + piece.length;
-      patience = fresh();
+      patience = fresh(std::move(patience.is_abandoned));
     }
     if (!failure) continue;
     if (failure->code == Errc::not_found) co_return *failure;

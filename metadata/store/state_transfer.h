@@ -83,9 +83,8 @@ class StateFetcher final : public StateFetch {
   };
   explicit StateFetcher(Options options) : options_(std::move(options)) {}
 
-  // Brings a state of `from` that holds at least everything up to `index` into `import`, whole and durable; gives the index
-  // that it holds. The import may then be committed.
-  task<Result<std::uint64_t>> fetch(NodeId from, raft::GroupId group, std::uint64_t index, StateImport& import) override;
+  task<Result<std::uint64_t>> fetch(NodeId from, raft::GroupId group, std::uint64_t index, StateImport& import,
+                                    std::function<bool()> is_abandoned) override;
 
  private:
   struct Opened {
@@ -104,8 +103,9 @@ class StateFetcher final : public StateFetch {
   struct Patience {
     TimePoint until;
     Backoff backoff;
+    std::function<bool()> is_abandoned;
   };
-  Patience fresh() const;
+  Patience fresh(std::function<bool()> is_abandoned) const;
   task<Result<void>> wait(Patience& patience, const Error& why);
   Context call_context() const;
 

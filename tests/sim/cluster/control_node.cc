@@ -49,7 +49,7 @@ class ControlNode::EmptyState final : public metadata::raft::ReplicatedState {
     co_return std::vector<std::string>(commands.size());
   }
   task<Result<std::uint64_t>> persist() override { co_return applied_; }
-  task<Result<void>> install(NodeId, std::uint64_t index) override {
+  task<Result<void>> install(NodeId, std::uint64_t index, std::function<bool()>) override {
     applied_ = index;
     co_return Result<void>();
   }

@@ -12,6 +12,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr int kInstallTries = 40;
+constexpr std::uint64_t kTransferMsMax = 300;
 
 }  // namespace
 
@@ -90,9 +91,10 @@ task<Result<std::uint64_t>> KvState::persist() {
   co_return image.applied;
 }
 
-task<Result<void>> KvState::install(NodeId from, std::uint64_t index) {
+task<Result<void>> KvState::install(NodeId from, std::uint64_t index, std::function<bool()> is_abandoned) {
   Error last(Errc::unavailable, "nothing to install");
-  for (int i = 0; i < kInstallTries && !dead_; ++i) {
+  for (int i = 0; i < kInstallTries && !dead_ && (i == 0 || !is_abandoned()); ++i) {
+    if (i == 0) co_await clock_.sleep(std::chrono::milliseconds(rng_.below(kTransferMsMax)));
     Context ctx;
     ctx.deadline = clock_.now() + 1s;
     rpc::Channel* channel = peers_.find(from);

@@ -44,7 +44,7 @@ class KvState final : public ReplicatedState, public rpc::Handler {
   std::uint64_t applied() const override { return current_.applied; }
   task<Result<std::vector<std::string>>> apply(std::uint64_t index, std::vector<std::string> commands) override;
   task<Result<std::uint64_t>> persist() override;
-  task<Result<void>> install(NodeId from, std::uint64_t index) override;
+  task<Result<void>> install(NodeId from, std::uint64_t index, std::function<bool()> is_abandoned) override;
   // Gives the state to a member that asks for it.
   task<Result<rpc::Reply>> handle(Context ctx, rpc::Peer peer, rpc::Method method, std::string header, Bytes payload) override;
 

@@ -152,7 +152,7 @@ struct Rig {
   }
   Result<std::uint64_t> fetch(StateImport& import, std::uint64_t index = 100) {
     auto asks = fetcher();
-    return world.run(asks.fetch(kSource, 0, index, import));
+    return world.run(asks.fetch(kSource, 0, index, import, {}));
   }
   // What the target's drive holds now.
   std::string first_row(RocksStore& store) { return row(*store.storage().open(0).value(), 0).substr(0, 4); }

@@ -23,7 +23,9 @@ class SlowlyFlushedState final : public ReplicatedState {
     co_await clock_.sleep(std::chrono::seconds(2));
     co_return index;
   }
-  task<Result<void>> install(NodeId, std::uint64_t) override { co_return Error(Errc::internal, "there is no other member"); }
+  task<Result<void>> install(NodeId, std::uint64_t, std::function<bool()>) override {
+    co_return Error(Errc::internal, "there is no other member");
+  }
 
  private:
   Clock& clock_;

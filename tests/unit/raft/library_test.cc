@@ -60,6 +60,16 @@ class Bench final : public Library::Host {
     });
     return out;
   }
+  bool grants_vote(NodeId candidate, std::uint64_t term, std::uint64_t last_index, std::uint64_t last_term) {
+    Message request;
+    request.kind = Kind::vote;
+    request.version = 2;
+    request.term = term;
+    request.last_index = last_index;
+    request.last_term = last_term;
+    library_.receive(candidate, request);
+    return take_sent(Kind::vote_result).at(0).granted;
+  }
 
   TimePoint now() const override { return clock; }
   std::uint64_t random() override { return 7; }
@@ -69,7 +79,8 @@ class Bench final : public Library::Host {
     ++pending;
     written.emplace_back(first, list.size());
   }
-  void install(NodeId from, const Snapshot& snapshot) override { installs.emplace_back(from, snapshot); }
+  bool has_state_for(NodeId, const Message& announcement) override { return state_index >= announcement.last_index; }
+  void install(const Snapshot& snapshot) override { installs.push_back(snapshot); }
   void send(NodeId, const Message& message) override {
     std::size_t bytes = 0;
     for (const EntryView& entry : message.entries) bytes += entry.data.size();
@@ -88,7 +99,8 @@ class Bench final : public Library::Host {
   int pending = 0;
   std::vector<std::pair<std::uint64_t, std::size_t>> written;
   std::vector<std::uint64_t> truncated;
-  std::vector<std::pair<NodeId, Snapshot>> installs;
+  std::uint64_t state_index = 0;
+  std::vector<Snapshot> installs;
   std::vector<Message> sent;
   std::size_t largest = 0, entries_sent = 0;
   std::vector<std::uint64_t> applied, contradicted;
@@ -99,6 +111,17 @@ class Bench final : public Library::Host {
 };
 
 EntryView command(std::uint64_t term, std::string_view data = "c") { return {term, EntryType::command, data}; }
+
+Message announcement() {
+  Message snapshot;
+  snapshot.kind = Kind::install_snapshot;
+  snapshot.term = 3;
+  snapshot.last_index = 50;
+  snapshot.last_term = 2;
+  snapshot.members_index = 1;
+  snapshot.members = voters({kSelf, kLeader, kOther});
+  return snapshot;
+}
 
 }  // namespace
 
@@ -175,18 +198,25 @@ TEST_CASE("a leader that is told to step in waits for what it is writing") {
   CHECK(bench.hard == HardState{2, kSelf});
 }
 
+TEST_CASE("a member whose state has not arrived follows the leader, confirms nothing, and votes once the leader is lost") {
+  Bench bench(Bench::founded(voters({kSelf, kLeader, kOther})));
+  for (int i = 0; i < 20; ++i) {
+    bench->receive(kLeader, announcement());
+    bench.pass(200ms);
+  }
+  CHECK(bench.installs.empty());
+  CHECK(bench->leader() == kLeader);
+  CHECK(bench.take_sent(Kind::append_result).back().last_index == 0);
+  bench.pass(3s);
+  CHECK(bench.grants_vote(kOther, 4, 60, 3));
+}
+
 TEST_CASE("one state is installed at a time") {
   Bench bench(Bench::founded(voters({kSelf, kLeader, kOther})));
-  Message snapshot;
-  snapshot.kind = Kind::install_snapshot;
-  snapshot.term = 3;
-  snapshot.last_index = 50;
-  snapshot.last_term = 2;
-  snapshot.members_index = 1;
-  snapshot.members = voters({kSelf, kLeader, kOther});
-  for (int i = 0; i < 3; ++i) bench->receive(kLeader, snapshot);
+  bench.state_index = 50;
+  for (int i = 0; i < 3; ++i) bench->receive(kLeader, announcement());
   REQUIRE(bench.installs.size() == 1);
-  CHECK(bench.installs[0].first == kLeader);
+  CHECK(bench.installs[0].index == 50);
   CHECK(bench->installing());
   bench.pass(10s);  // a member that installs stands for no election
   CHECK(bench->state() == Library::State::follower);

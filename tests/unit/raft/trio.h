@@ -17,8 +17,9 @@ using namespace std::chrono_literals;
 class CountingFetch final : public StateFetch {
  public:
   explicit CountingFetch(StateFetcher::Options options) : inner_(std::move(options)) {}
-  task<Result<std::uint64_t>> fetch(NodeId from, raft::GroupId group, std::uint64_t index, StateImport& import) override {
-    auto holds = co_await inner_.fetch(from, group, index, import);
+  task<Result<std::uint64_t>> fetch(NodeId from, raft::GroupId group, std::uint64_t index, StateImport& import,
+                                    std::function<bool()> is_abandoned) override {
+    auto holds = co_await inner_.fetch(from, group, index, import, std::move(is_abandoned));
     if (holds) ++came;
     co_return holds;
   }
