@@ -122,6 +122,13 @@ void Library::close() {
   impl.on_closed(&impl.io);
 }
 
+// A follower refuses all votes while it knows a leader, and the library forgets the leader only in one that stands itself.
+void Library::Impl::forget_silent_leader() {
+  if (raft.state != RAFT_FOLLOWER || io.time(&io) < raft_timeout(&raft)) return;
+  raft.follower_state.current_leader.id = 0;
+  raft_free(std::exchange(raft.follower_state.current_leader.address, nullptr));
+}
+
 // libraft's leader counts a member as unreachable if it has not answered since the election timer started, and restarts that
 // timer at every tick that finds a quorum. Between two heartbeats all members would thus be unreachable, and get the next entry
 // only with the next heartbeat. Moving the start back gives them an election timeout to answer.
@@ -130,6 +137,7 @@ void Library::Impl::tick() {
     if (std::exchange(led_term, raft.current_term) != raft.current_term) leads_since = raft.election_timer_start;
     raft.election_timer_start -= std::min<raft_time>(raft.election_timeout, raft.election_timer_start - leads_since);
   }
+  forget_silent_leader();
   on_tick(&io);
 }
 

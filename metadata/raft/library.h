@@ -15,6 +15,8 @@
 //   - entries that contradict committed ones are freed twice: they are dropped, and the host is told
 //   - a leader of a quiet group delays each entry until the next heartbeat: members get longer to answer, see Impl::tick()
 //   - a member that installs a snapshot neither votes nor stands: the library gets the snapshot only once the state has arrived
+//   - a member that has missed its promotion refuses the vote that a candidate needs of it: every member votes
+//   - a member that alone has its own demotion cannot stand, and refuses all shorter logs: it gets that entry once it is committed
 //   - failed writes hang silently: a Host never reports one, it stops
 // One thread. The host's functions are called from within the calls below and must not call back.
 #pragma once

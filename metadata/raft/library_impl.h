@@ -63,10 +63,12 @@ struct Library::Impl {
 
   void set_callbacks();  // of io and fsm
   void tick();
+  void forget_silent_leader();
   int load(raft_term* term, raft_id* vote, raft_snapshot** out, raft_index* start, raft_entry** entries, size_t* count);
   int put_snapshot(raft_io_snapshot_put* request, const raft_snapshot* taken);
   void send(const raft_message* message);
   void send_entries(const raft_message* message);
+  bool is_being_demoted(raft_id member) const;
   bool outdated(NodeId from, const Message& message) const;
   bool has_lost_log(NodeId from, const Message& message);
   void note_term(std::uint64_t index, std::uint64_t term);  // of the log's last entry
@@ -76,6 +78,7 @@ struct Library::Impl {
   void receive_entries(NodeId from, const Message& message);
   void receive_entries(NodeId from, const Message& message, std::size_t begin, std::size_t end);
   void receive_heartbeat(NodeId from, std::uint64_t term);
+  void receive_vote_request(NodeId from, const Message& message);
   void receive_other(NodeId from, const Message& message);
   void hand_in(raft_message& message, NodeId from);
   // After every call: callbacks that were put off, and the requests that are completed.

@@ -51,6 +51,18 @@ EntryView from_library(const raft_entry& entry) {
   return {entry.term, static_cast<EntryType>(entry.type), entry.type == RAFT_BARRIER ? kNothing : view(entry.buf)};
 }
 
+raft_server* find_server(const raft_configuration& configuration, raft_id id) {
+  for (unsigned i = 0; i < configuration.n; ++i) {
+    if (configuration.servers[i].id == id) return &configuration.servers[i];
+  }
+  return nullptr;
+}
+
+bool is_voter(const raft_configuration& configuration, raft_id id) {
+  const raft_server* const server = find_server(configuration, id);
+  return server != nullptr && server->role == RAFT_VOTER;
+}
+
 // All entries of a message in one allocation, as the library frees them.
 raft_entry* to_library(const std::vector<EntryView>& entries, std::size_t begin, std::size_t end) {
   if (begin == end) return nullptr;
@@ -285,6 +297,11 @@ void Library::Impl::send(const raft_message* message) {
   host.send(to, out);
 }
 
+bool Library::Impl::is_being_demoted(raft_id member) const {
+  return raft.configuration_uncommitted_index > raft.commit_index && is_voter(raft.configuration_committed, member) &&
+         !is_voter(raft.configuration, member);
+}
+
 // The library puts everything it has into one message.
 void Library::Impl::send_entries(const raft_message* message) {
   const raft_append_entries& in = message->append_entries;
@@ -295,10 +312,15 @@ void Library::Impl::send_entries(const raft_message* message) {
   out.commit = in.leader_commit;
   out.previous_index = in.prev_log_index;
   out.previous_term = in.prev_log_term;
-  for (unsigned i = 0; i <= in.n_entries; ++i) {
+  std::uint64_t count = in.n_entries;
+  if (is_being_demoted(message->server_id)) {
+    const std::uint64_t before = raft.configuration_uncommitted_index - 1;
+    count = std::min(count, before - std::min(before, out.previous_index));
+  }
+  for (unsigned i = 0; i <= count; ++i) {
     std::size_t bytes = 0;
     for (const EntryView& entry : out.entries) bytes += entry.data.size();
-    const bool last = i == in.n_entries;
+    const bool last = i == count;
     if (last || (!out.entries.empty() && bytes + in.entries[i].buf.len > kSendBytesMax)) {
       host.send(to_node(message->server_id), out);
       if (last) return;
@@ -389,6 +411,7 @@ void Library::receive(NodeId from, const Message& message) {
   if (!impl_->expected(from, message)) return;
   const bool installs = message.kind == Message::Kind::install_snapshot && impl_->needs_snapshot(message);
   if (installs && !impl_->host.has_state_for(from, message)) impl_->receive_heartbeat(from, message.term);
+  else if (message.kind == Message::Kind::vote) impl_->receive_vote_request(from, message);
   else if (message.kind != Message::Kind::append_entries) impl_->receive_other(from, message);
   else if (const auto index = impl_->contradiction(message)) impl_->host.diverged(from, *index);
   else impl_->receive_entries(from, message);
@@ -435,6 +458,15 @@ void Library::Impl::receive_heartbeat(NodeId from, std::uint64_t term) {
   heartbeat.kind = Message::Kind::append_entries;
   heartbeat.term = term;
   receive_entries(from, heartbeat, 0, 0);
+}
+
+// The candidate's members decide whose vote counts (thesis 4.1). A node whose log does not name it may have lost that log.
+void Library::Impl::receive_vote_request(NodeId from, const Message& message) {
+  raft_server* const own = find_server(raft.configuration, raft::to_library(self));
+  if (own == nullptr || own->role == RAFT_VOTER) return receive_other(from, message);
+  const int role = std::exchange(own->role, RAFT_VOTER);
+  receive_other(from, message);
+  own->role = role;
 }
 
 void Library::Impl::receive_other(NodeId from, const Message& message) {

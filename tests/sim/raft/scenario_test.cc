@@ -3,6 +3,7 @@
 // Invariants (docs/develop/simulation.md): D1, D2, C1; L1 at the end.
 #include <catch2/catch_test_macros.hpp>
 
+#include "metadata/raft/message.h"
 #include "tests/sim/metadata/quiet.h"
 #include "tests/sim/raft/lives.h"
 
@@ -428,6 +429,25 @@ TEST_CASE("the leadership goes where it is sent, and the leader can be removed")
   REQUIRE(stage.commit(20));
   CHECK(stage.leader() != old);
   CHECK(stage.members().size() == 3);
+  stage.finish();
+}
+
+TEST_CASE("three of four voters elect a leader if the lost one could send a demotion only to the demoted") {
+  Stage stage(1, 4);
+  stage->start_all();
+  REQUIRE(stage.commit(3));
+  const NodeId leader = stage.leader(), demoted{static_cast<std::uint32_t>(leader) % 4 + 1};
+  const auto life = stage->machine(leader).life();
+  stage->network().set_raft_filter([demoted](NodeId, NodeId to, const std::string& bytes) {
+    return to == demoted || std::ranges::count(decode_message(bytes)->entries, EntryType::members, &EntryView::type) == 0;
+  });
+  const auto demote = [](RaftGroup& group, NodeId node) -> task<void> { static_cast<void>(co_await group.demote({}, node)); };
+  stage->spawn_task(demote(*life->group, demoted));
+  stage->run_for(100ms);
+  REQUIRE(life->group->status().members_index == 0);
+  REQUIRE(stage.cut_and_wait(leader, sim::Crash::keep_all));
+  stage->network().set_raft_filter(nullptr);
+  CHECK(stage.leader_other_than(leader).has_value());
   stage.finish();
 }
 

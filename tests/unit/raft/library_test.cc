@@ -211,6 +211,18 @@ TEST_CASE("a member whose state has not arrived follows the leader, confirms not
   CHECK(bench.grants_vote(kOther, 4, 60, 3));
 }
 
+TEST_CASE("a standby that has missed its promotion votes once the leader is lost, and does not stand") {
+  std::vector<Member> members = voters({kLeader, kOther});
+  members.push_back({kSelf, MemberRole::standby});
+  Bench bench(Bench::founded(members));
+  bench.entries(kLeader, 1, 1, 1, {});
+  CHECK(!bench.grants_vote(kOther, 2, 2, 1));
+  bench.pass(3s);
+  CHECK(bench.grants_vote(kOther, 2, 2, 1));
+  CHECK(bench.take_sent(Kind::vote).empty());
+  CHECK(bench->members() == members);
+}
+
 TEST_CASE("one state is installed at a time") {
   Bench bench(Bench::founded(voters({kSelf, kLeader, kOther})));
   bench.state_index = 50;
