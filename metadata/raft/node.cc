@@ -210,8 +210,10 @@ task<Result<void>> RaftNode::checkpoint(Keep keep) {
   std::map<GroupId, Journal::Cut> cuts;
   Result<void> result;
   const auto known = journal_->groups();
+  std::set<GroupId> all(known.begin(), known.end());
+  for (const auto& [id, group] : groups_) all.insert(id);  // a replica without a log has a state to copy too
   bool held = false;
-  for (auto id = known.rbegin(); id != known.rend(); ++id) {
+  for (auto id = all.rbegin(); id != all.rend(); ++id) {
     const auto group = groups_.find(*id);
     held = held || (group == groups_.end() && !dropping_.contains(*id));  // it is about to be opened
     if (group == groups_.end()) continue;
