@@ -33,11 +33,11 @@ std::string to_string(const PeerAddress& address) {
   return address.node == NodeId{} ? at : to_string(address.node) + " at " + at;
 }
 
-task<Result<std::unique_ptr<net::ByteStream>>> dial(Dialer& dialer, PeerAddress to, TimePoint deadline) {
+task<Result<std::unique_ptr<net::ByteStream>>> dial(Dialer& dialer, PeerAddress to, TimePoint deadline, Duration grace) {
   CO_TRY(auto socket, co_await net::connect_socket(to.host, to.port, dialer.clock, deadline));
   auto executor = co_await asio::this_coro::executor;
   auto stream = net::make_mutual_tls_client(executor, dialer.sweeper, dialer.tls, std::move(socket));
-  stream->set_deadline(deadline);
+  stream->set_deadline(deadline + grace);
   const auto introduced = co_await introduce(dialer, *stream, to.node);
   if (!introduced) {
     stream->abort();

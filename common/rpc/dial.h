@@ -30,6 +30,7 @@ struct Dialer {
 };
 
 // denied: the node there is another one, or refuses us. The stream has no deadline any more.
-task<Result<std::unique_ptr<net::ByteStream>>> dial(Dialer& dialer, PeerAddress to, TimePoint deadline);
+// TLS and the greeting may take `grace` beyond the deadline.
+task<Result<std::unique_ptr<net::ByteStream>>> dial(Dialer& dialer, PeerAddress to, TimePoint deadline, Duration grace = {});
 
 }  // namespace gabion::rpc

@@ -9,6 +9,7 @@ namespace {
 
 // A failure older than this says nothing any more: a call then waits for an attempt again.
 constexpr Duration kMemory = std::chrono::seconds(2);
+constexpr Duration kHandshakeGrace = std::chrono::seconds(8);
 
 }  // namespace
 
@@ -91,7 +92,9 @@ void Link::attempt() {
 }
 
 task<void> Link::live(CurrentAddress::Pointer address) {
-  auto stream = co_await dial(host_.dialer, *address, host_.dialer.clock.now() + host_.connect_time);
+  // A starved peer needs longer for the handshake. After a failure, no call waits for the attempt.
+  const Duration grace = is_unreachable() ? kHandshakeGrace : Duration::zero();
+  auto stream = co_await dial(host_.dialer, *address, host_.dialer.clock.now() + host_.connect_time, grace);
   attempting_ = false;
   if (address != address_.get() && !host_.stopping) {
     if (stream) (*stream)->abort();

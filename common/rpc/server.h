@@ -32,7 +32,7 @@ struct ServerOptions {
   // goes, so that those who only connect do not keep out the nodes, which greet at once.
   std::size_t max_greeting = 256;
   std::size_t max_greeting_of_address = 32;
-  Duration greeting_time = std::chrono::seconds(5);
+  Duration greeting_time = std::chrono::seconds(10);
   Duration stranger_time = std::chrono::seconds(30);
   Duration tick = std::chrono::milliseconds(20);  // the precision of deadlines
   std::vector<Executor> background{};  // further threads, for connections that are not urgent; none: they stay where they are

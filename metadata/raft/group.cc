@@ -36,6 +36,8 @@ NodeGroup::~NodeGroup() = default;
 
 Result<void> NodeGroup::start(Recovered recovered, std::uint64_t dropped_at) {
   dropped_at_ = dropped_at;
+  hard_ = recovered.hard;
+  answers_after_ = journal_.queued();
   const bool is_just_split_off = recovered.snapshot && recovered.snapshot->index == kBaseIndex && recovered.hard.term == 1;
   if (id_ != 0 && is_just_split_off) guard_.set_caught_up();
   if (recovered.snapshot) newest_term_ = recovered.snapshot->term;
@@ -63,6 +65,7 @@ void NodeGroup::tick() {
   if (!usable()) return;
   const TimePoint time = clock_.now();
   campaign_again(time);
+  send_wait_notices();
   library_.tick();
   follow();
   trim_memory();
@@ -99,7 +102,6 @@ void NodeGroup::receive(NodeId from, const std::string& bytes) {
     LOG(warn, "metadata", "a message is dropped", field("from", to_string(from)), field("error", message.error().message));
     return;
   }
-  heard_[from] = clock_.now();
   if (ignores_since_drop(*message) || !guard_.admits(from, *message, members_)) return;
   switch (message->kind) {
     case Message::Kind::ping: return on_ping(from, *message);
@@ -110,6 +112,7 @@ void NodeGroup::receive(NodeId from, const std::string& bytes) {
       break;
     default: break;
   }
+  heard_[from] = clock_.now();
   library_.receive(from, *message);
   const bool is_from_leader = message->kind == Message::Kind::append_entries && message->term == library_.term();
   const std::uint64_t leaders_end = std::max(message->commit, message->previous_index);
@@ -162,7 +165,8 @@ void NodeGroup::fail(const Error& error) {
 // --- What the library asks for ---
 
 void NodeGroup::write_hard_state(const HardState& hard) {
-  journal_.write_hard_state(id_, planted(Bug::forget_vote) ? HardState{hard.term, NodeId{}} : hard);
+  hard_ = planted(Bug::forget_vote) ? HardState{hard.term, NodeId{}} : hard;
+  answers_after_ = journal_.write_hard_state(id_, hard_);
 }
 
 void NodeGroup::write_truncate(std::uint64_t from) {
@@ -170,7 +174,7 @@ void NodeGroup::write_truncate(std::uint64_t from) {
     memory_ -= sizes_.back();
     sizes_.pop_back();
   }
-  journal_.write_truncate(id_, from);
+  answers_after_ = journal_.write_truncate(id_, from);
 }
 
 void NodeGroup::write_entries(std::uint64_t first, const std::vector<EntryView>& entries) {
@@ -196,23 +200,38 @@ void NodeGroup::write_entries(std::uint64_t first, const std::vector<EntryView>&
 // must not elect one of themselves, so it asks for no votes. It counts for what is committed once it was sent the state.
 bool NodeGroup::has_base() const { return id_ == 0 || (library_.snapshot() && library_.snapshot()->index >= kBaseIndex); }
 
+// How much of the journal must be durable before the message is sent.
+std::uint64_t NodeGroup::position_for(const Message& message) const {
+  switch (message.kind) {
+    // These only say that the sender has seen no later term, which stays true if it loses what it is writing.
+    case Message::Kind::ping:
+    case Message::Kind::ping_result: return 0;
+    // The library claims only entries that are stored. A replica whose log is full is silent.
+    case Message::Kind::append_result:
+    case Message::Kind::vote:
+    case Message::Kind::vote_result: return journal_.full() ? journal_.queued() : answers_after_;
+    // A leader whose log hangs sends no heartbeats, and is replaced.
+    default: return journal_.queued();
+  }
+}
+
 void NodeGroup::send(NodeId to, const Message& message) {
   if (transport_ == nullptr || failure_) return;
   if (message.kind == Message::Kind::vote && !has_base()) return;
   // While the drive of its state hangs, a replica is silent, so that it neither keeps nor is handed the leadership.
-  if (state_.blocked_for() > timing_.election / 2) return;
+  if (state_.blocked_for() > library_.timeout().get(leads_) / 2) return;
   guard_.sent(message);
   std::string bytes = encode_message(message);
   const bool early = (planted(Bug::send_vote_early) && message.kind == Message::Kind::vote_result) ||
                      (planted(Bug::acknowledge_entries_early) && message.kind == Message::Kind::append_result);
-  // These only say that the sender has seen no later term, which stays true if it loses what it is writing.
-  const bool is_ping = message.kind == Message::Kind::ping || message.kind == Message::Kind::ping_result;
-  if (journal_.durable() == journal_.queued() || is_ping || early) {
+  const std::uint64_t position = position_for(message);
+  if (position <= journal_.durable() || early) {
     transport_->send(to, id_, std::move(bytes));
     return;
   }
   outgoing_bytes_ += bytes.size() + kEntryOverhead;
-  outgoing_.push_back({journal_.queued(), to, std::move(bytes)});
+  const bool is_awaited = message.kind == Message::Kind::vote_result ? message.granted : message.kind != Message::Kind::vote;
+  outgoing_.push_back({position, to, std::move(bytes), is_awaited});
   // While a drive of the log is full nothing becomes durable, and messages may be lost.
   while (outgoing_bytes_ > kOutgoingBytesMax) pop_outgoing();
 }
@@ -328,6 +347,7 @@ void NodeGroup::publish() {
   status_.last_index = library_.last_index();
   status_.committed = library_.committed();
   status_.applied = applied_;
+  status_.lag = library_.timeout().lag();
   if (status_.members != members_) status_.members = members_;
   status_.members_index = library_.members_settled() ? library_.members_version().first : 0;
   if (status_.members_index > status_.committed) status_.members_index = 0;  // after a start the library only assumes it

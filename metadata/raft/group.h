@@ -107,6 +107,7 @@ class NodeGroup final : public RaftGroup, private Library::Host {
     std::uint64_t position = 0;  // goes when the journal is durable up to there
     NodeId to{};
     std::string bytes;
+    bool is_awaited = false;     // its recipient times out without it
   };
 
   // --- Library::Host ---
@@ -118,6 +119,7 @@ class NodeGroup final : public RaftGroup, private Library::Host {
   bool has_state_for(NodeId from, const Message& announcement) override;
   void install(const Snapshot& snapshot) override;
   void send(NodeId to, const Message& message) override;
+  std::uint64_t position_for(const Message& message) const;
   bool has_base() const;
   bool ignores_since_drop(const Message& message) const;
   void apply(std::uint64_t index, std::string_view data) override;
@@ -177,6 +179,11 @@ class NodeGroup final : public RaftGroup, private Library::Host {
   void fail_readers(const Error& error);
   void expire_readers(TimePoint time);
 
+  // Slow syncs (group_waits.cc)
+  static constexpr std::uint64_t kWaitNotice = 0;  // as the round of a ping
+  void send_wait_notices();
+  void on_wait_notice(NodeId from);
+
   // Changes of the members (group_members.cc)
   task<Result<void>> one_at_a_time(task<Result<void>> change);
   task<Result<void>> add_now(Context ctx, NodeId node);
@@ -210,6 +217,8 @@ class NodeGroup final : public RaftGroup, private Library::Host {
   std::uint64_t dropped_at_ = 0;
   std::uint64_t newest_term_ = 0;  // of all entries that this replica has held since it was opened
   std::optional<Error> failure_;
+  HardState hard_;
+  std::uint64_t answers_after_ = 0;  // the journal's position of the last change of the term, the vote or existing entries
   std::deque<Outgoing> outgoing_;
   std::size_t outgoing_bytes_ = 0;
   std::deque<std::uint64_t> sizes_;  // of the entries that the library has in memory
@@ -222,7 +231,7 @@ class NodeGroup final : public RaftGroup, private Library::Host {
   std::optional<std::pair<std::uint64_t, std::uint64_t>> members_version_;
   std::vector<Member> members_;
   bool only_voter_ = false;
-  std::map<NodeId, TimePoint> heard_;  // when there was a message of a member
+  std::map<NodeId, TimePoint> heard_;  // when there was a message of a member, other than a ping or its result
   std::optional<TimePoint> campaigns_until_;
   std::map<std::uint64_t, Batch> in_flight_;  // by index
   std::deque<Committed> committed_;

@@ -58,8 +58,10 @@ task<Result<void>> NodeGroup::await_library(Context ctx, Start start) {
 }
 
 // Nobody may change the members before an entry of its own term is committed: a change of a predecessor may still be open.
+// No further barrier follows such an entry, or a change would never get past it while commits take longer than its deadline.
 task<Result<void>> NodeGroup::commit_barrier(Context ctx) {
-  return await_library(ctx, [this](Library::Done done) { return library_.barrier(std::move(done)); });
+  if (leads_ && !failure_ && library_.committed() > read_floor_ && library_.members_settled()) co_return Result<void>();
+  co_return co_await await_library(ctx, [this](Library::Done done) { return library_.barrier(std::move(done)); });
 }
 
 std::optional<MemberRole> NodeGroup::role_of(NodeId node) const {

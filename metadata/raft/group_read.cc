@@ -88,14 +88,18 @@ void NodeGroup::ask_round() {
 }
 
 void NodeGroup::on_ping(NodeId from, const Message& message) {
-  if (message.term != library_.term() || library_.state() != Library::State::follower) return;
+  if (message.term != library_.term()) return;
+  if (message.round == kWaitNotice) on_wait_notice(from);
+  if (leads_) return;
   Message answer = message;
   answer.kind = Message::Kind::ping_result;
   send(from, answer);
 }
 
 void NodeGroup::on_ping_result(NodeId from, const Message& message) {
-  if (leads_ && message.term == library_.term() && message.round <= rounds_) confirm(from, message.round);
+  if (!leads_ || message.term != library_.term()) return;
+  if (message.round == kWaitNotice) on_wait_notice(from);
+  else if (message.round <= rounds_) confirm(from, message.round);
 }
 
 // A majority of those who vote now; this node counts when it is one of them.

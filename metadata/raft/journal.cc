@@ -115,10 +115,13 @@ task<void> Journal::write_all() {
 task<Result<void>> Journal::write(std::vector<std::string> batch) {
   for (;;) {
     Result<void> appended;
+    writing_since_ = clock_.now();
     {
       const auto turn = co_await turn_.take();
       appended = co_await log_.append(batch);
     }
+    write_time_ = std::max(write_time_ / 2, writing_for());
+    writing_since_.reset();
     const bool full = !appended && appended.error().code == Errc::exhausted;
     if (full && !full_) LOG(error, "metadata", "a drive of the metadata log is full", field("error", appended.error().message));
     full_ = full;

@@ -61,6 +61,9 @@ class Journal {
   std::uint64_t write_snapshot(GroupId group, const Snapshot& snapshot, std::function<void()> done);
   std::uint64_t queued() const { return queued_; }
   std::uint64_t durable() const { return durable_; }
+  // For how long the current batch is being written, and how long a batch has recently taken, including that one.
+  Duration writing_for() const { return writing_since_ ? clock_.now() - *writing_since_ : Duration::zero(); }
+  Duration write_time() const { return std::max(write_time_, writing_for()); }
 
   // A drive has no room, and what is queued waits for it. try_now() does not wait until it is tried again anyway.
   bool full() const { return full_; }
@@ -136,6 +139,8 @@ class Journal {
   std::deque<Queued> waiting_;
   std::uint64_t queued_ = 0;
   std::uint64_t durable_ = 0;
+  std::optional<TimePoint> writing_since_;
+  Duration write_time_{};
   std::deque<std::pair<std::uint64_t, Event*>> flushes_;
   std::optional<Error> failure_;
   bool full_ = false;

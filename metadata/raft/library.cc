@@ -80,7 +80,7 @@ void to_configuration(const std::vector<Member>& members, raft_configuration& co
   }
 }
 
-Library::Library(Host& host, NodeId self, const Timing& timing) : impl_(std::make_unique<Impl>(host, self)) {
+Library::Library(Host& host, NodeId self, const Timing& timing) : impl_(std::make_unique<Impl>(host, self, timing)) {
   Impl& impl = *impl_;
   impl.set_callbacks();
   const int failed = raft_init(&impl.raft, &impl.io, &impl.fsm, to_library(self), to_string(self).c_str());
@@ -122,11 +122,17 @@ void Library::close() {
   impl.on_closed(&impl.io);
 }
 
-// A follower refuses all votes while it knows a leader, and the library forgets the leader only in one that stands itself.
-void Library::Impl::forget_silent_leader() {
-  if (raft.state != RAFT_FOLLOWER || io.time(&io) < raft_timeout(&raft)) return;
-  raft.follower_state.current_leader.id = 0;
-  raft_free(std::exchange(raft.follower_state.current_leader.address, nullptr));
+// What the library leaves out when the election timer expires.
+void Library::Impl::handle_timeout() {
+  if (raft.state == RAFT_LEADER || io.time(&io) < raft_timeout(&raft)) return;
+  if (raft.state == RAFT_CANDIDATE) {
+    raft.candidate_state.in_pre_vote = true;
+    raft.candidate_state.disrupt_leader = false;
+  } else if (raft.state == RAFT_FOLLOWER) {
+    // It refuses all votes while it knows a leader, which the library forgets only in a follower that stands itself.
+    raft.follower_state.current_leader.id = 0;
+    raft_free(std::exchange(raft.follower_state.current_leader.address, nullptr));
+  }
 }
 
 // libraft's leader counts a member as unreachable if it has not answered since the election timer started, and restarts that
@@ -137,11 +143,14 @@ void Library::Impl::tick() {
     if (std::exchange(led_term, raft.current_term) != raft.current_term) leads_since = raft.election_timer_start;
     raft.election_timer_start -= std::min<raft_time>(raft.election_timeout, raft.election_timer_start - leads_since);
   }
-  forget_silent_leader();
+  handle_timeout();
   on_tick(&io);
 }
 
 void Library::tick() {
+  impl_->timeout.note_tick(impl_->host.now());
+  const unsigned election_ms = to_ms(impl_->timeout.get(leads() || awaits_votes()));
+  if (election_ms != impl_->raft.election_timeout) raft_set_election_timeout(&impl_->raft, election_ms);
   impl_->tick();
   impl_->settle();
 }
@@ -167,6 +176,19 @@ void Library::campaign() {
   if (raft.state == RAFT_FOLLOWER && raft.follower_state.current_leader.id == 0) {
     raft.follower_state.randomized_election_timeout = 0;
   }
+}
+
+void Library::restart_timer() {
+  if (!leads()) impl_->raft.election_timer_start = impl_->io.time(&impl_->io);
+}
+
+// As an answer that confirms no entry.
+void Library::note_contact(NodeId member) {
+  if (!leads()) return;
+  Message answer;
+  answer.kind = Message::Kind::append_result;
+  answer.term = term();
+  impl_->receive_other(member, answer);
 }
 
 Result<std::uint64_t> Library::propose(std::string_view data) {
@@ -281,6 +303,8 @@ Library::State Library::state() const {
   }
 }
 
+bool Library::awaits_votes() const { return state() == State::candidate && !impl_->raft.candidate_state.in_pre_vote; }
+const ElectionTimeout& Library::timeout() const { return impl_->timeout; }
 bool Library::transferring() const { return impl_->raft.transfer != nullptr; }
 bool Library::installing() const { return impl_->raft.snapshot.installing; }
 std::uint64_t Library::term() const { return raft_current_term(&impl_->raft); }

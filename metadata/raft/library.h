@@ -16,7 +16,8 @@
 //   - a leader of a quiet group delays each entry until the next heartbeat: members get longer to answer, see Impl::tick()
 //   - a member that installs a snapshot neither votes nor stands: the library gets the snapshot only once the state has arrived
 //   - a member that has missed its promotion refuses the vote that a candidate needs of it: every member votes
-//   - a member that alone has its own demotion cannot stand, and refuses all shorter logs: it gets that entry once it is committed
+//   - a member that alone has its own demotion cannot stand, and refuses all shorter logs: it is sent once it is committed
+//   - a candidate that times out raises its term without a pre-vote, so slow candidates split the vote for ever: it begins anew
 //   - failed writes hang silently: a Host never reports one, it stops
 // One thread. The host's functions are called from within the calls below and must not call back.
 #pragma once
@@ -25,6 +26,7 @@
 #include <functional>
 #include <memory>
 
+#include "metadata/raft/election_timeout.h"
 #include "metadata/raft/message.h"
 #include "metadata/raft/node.h"
 
@@ -58,7 +60,7 @@ class Library {
     virtual bool has_state_for(NodeId from, const Message& announcement) = 0;
     // The log begins anew behind a snapshot that the state holds; installed() follows when that is durable.
     virtual void install(const Snapshot& snapshot) = 0;
-    // Goes out when everything written before is durable.
+    // Goes out when what it rests on is durable.
     virtual void send(NodeId to, const Message& message) = 0;
     // The command entry `index` is committed. Indexes that are passed over are of entries without commands.
     virtual void apply(std::uint64_t index, std::string_view data) = 0;
@@ -86,6 +88,10 @@ class Library {
   // A follower that knows no leader, or a candidate, tries with the next tick to be elected. Without a majority's consent
   // beforehand nothing changes.
   void campaign();
+  // A follower or a candidate starts its election timeout again.
+  void restart_timer();
+  // A leader counts the member as reachable.
+  void note_contact(NodeId member);
 
   // The index of the entry, or the library's error number; proposed() follows.
   Result<std::uint64_t> propose(std::string_view data);
@@ -103,6 +109,8 @@ class Library {
 
   State state() const;
   bool leads() const { return state() == State::leader; }
+  bool awaits_votes() const;  // of a candidate that has won its pre-vote
+  const ElectionTimeout& timeout() const;
   bool transferring() const;
   bool installing() const;
   std::uint64_t term() const;

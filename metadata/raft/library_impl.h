@@ -19,10 +19,11 @@ extern "C" {
 namespace gabion::metadata::raft {
 
 struct Library::Impl {
-  Impl(Host& surroundings, NodeId node) : host(surroundings), self(node) {}
+  Impl(Host& surroundings, NodeId node, const Timing& timing) : host(surroundings), self(node), timeout(timing) {}
 
   Host& host;
   const NodeId self;
+  ElectionTimeout timeout;
   ::raft raft{};
   raft_io io{};
   raft_fsm fsm{};
@@ -63,13 +64,14 @@ struct Library::Impl {
 
   void set_callbacks();  // of io and fsm
   void tick();
-  void forget_silent_leader();
+  void handle_timeout();
   int load(raft_term* term, raft_id* vote, raft_snapshot** out, raft_index* start, raft_entry** entries, size_t* count);
   int put_snapshot(raft_io_snapshot_put* request, const raft_snapshot* taken);
   void send(const raft_message* message);
   void send_entries(const raft_message* message);
   bool is_being_demoted(raft_id member) const;
   bool outdated(NodeId from, const Message& message) const;
+  bool is_late_answer(const Message& message) const;
   bool has_lost_log(NodeId from, const Message& message);
   void note_term(std::uint64_t index, std::uint64_t term);  // of the log's last entry
   std::optional<std::uint64_t> contradiction(const Message& message) const;

@@ -341,6 +341,14 @@ bool Library::Impl::outdated(NodeId from, const Message& message) const {
   return message.rejected <= matched || message.last_index < matched;
 }
 
+// Whether it answers an election or a leadership that this member has given up for lack of answers.
+bool Library::Impl::is_late_answer(const Message& message) const {
+  if (message.term != raft.current_term || raft.state == RAFT_LEADER) return false;
+  if (message.kind == Message::Kind::append_result) return led_term == message.term;
+  const bool is_vote = message.kind == Message::Kind::vote_result && message.granted && !message.pre_vote;
+  return is_vote && raft.state == RAFT_CANDIDATE && raft.candidate_state.in_pre_vote;
+}
+
 // One late refusal is an old message. Many in a row come from a member that was put back to an earlier copy.
 bool Library::Impl::has_lost_log(NodeId from, const Message& message) {
   constexpr Duration kLasting = std::chrono::seconds(1);
@@ -408,6 +416,7 @@ void Library::receive(NodeId from, const Message& message) {
     ++later.term;
     return impl_->receive_other(from, later);
   }
+  if (impl_->is_late_answer(message)) impl_->timeout.note_late_answer(message.term, impl_->host.now());
   if (!impl_->expected(from, message)) return;
   const bool installs = message.kind == Message::Kind::install_snapshot && impl_->needs_snapshot(message);
   if (installs && !impl_->host.has_state_for(from, message)) impl_->receive_heartbeat(from, message.term);

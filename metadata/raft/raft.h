@@ -41,6 +41,7 @@ struct GroupStatus {
   std::uint64_t members_index = 0;  // the committed entry that made them the members; 0: a change is under way
   // Of the leader alone: how far each member is, in the order of `members`.
   std::vector<std::uint64_t> matched;
+  Duration lag{};  // how long this member has recently had to wait for a processor, on average
 
   // For Context::witness_term. A replica that has heard no leader since it started may have lost its latest term.
   std::uint64_t witness_term() const { return leader != NodeId{} ? term : 0; }

@@ -136,8 +136,14 @@ task<Result<Value>> ClusterMetadata::persist(Context ctx, Kind kind, Ask ask) {
     }
     if (const auto chosen = choose(turn, avoided)) {
       Context limited = ctx;
-      limited.deadline = alone() ? give_up : std::min(give_up, options_.clock->now() + options_.attempt);
+      const TimePoint asked = options_.clock->now();
+      limited.deadline = alone() ? give_up : std::min(give_up, asked + options_.attempt);
+      // Every attempt would be a new entry that is just as slow. A member that is cut off or deposed ends the call by itself.
+      const bool may_be_slow = kind == Kind::command && !alone();
+      if (may_be_slow && chosen->node == slow_member_) limited.deadline = std::min(ctx.deadline, began + options_.slow_attempt);
       Result<Value> result = co_await ask(*chosen->metadata, limited);
+      if (may_be_slow && options_.clock->now() - asked >= options_.attempt) slow_member_ = chosen->node;
+      else if (may_be_slow && result) slow_member_ = NodeId{};
       // A failed retry says nothing about the earlier attempt, and the caller would erase the blocks of a committed object.
       // `moved` is decided by the group, which remembers that attempt.
       if (sent && !result && !passing(result.error().code) && result.error().code != Errc::moved) {

@@ -33,6 +33,8 @@ struct ClusterMetadataOptions {
   Rng* rng = nullptr;                    // thread-safe
   Duration patience = std::chrono::seconds(10);  // of callers without a deadline
   Duration attempt = std::chrono::seconds(2);    // for one member, before another is asked
+  // Instead of both, for a command to a member that has let an attempt time out and may only be slow.
+  Duration slow_attempt = std::chrono::seconds(60);
   // Thread-safe. A node that stops ends its tasks one after the other, so each then looks for a leader only briefly.
   std::function<bool()> stopping;
 };
@@ -110,6 +112,7 @@ class ClusterMetadata final : public Metadata {
   const ClusterMetadataOptions options_;
   std::atomic<bool> alone_{options_.local != nullptr};  // there is a local member, and no remote one
   std::atomic<bool> retired_{false};
+  std::atomic<NodeId> slow_member_{};  // its last command took longer than an attempt
   mutable std::mutex mutex_;
   std::vector<std::shared_ptr<RemoteMetadata>> remotes_;
   std::vector<NodeId> members_;

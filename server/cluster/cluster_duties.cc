@@ -19,6 +19,8 @@ using metadata::cluster::GroupReport;
 using metadata::cluster::Heartbeat;
 using metadata::cluster::Orders;
 
+std::uint32_t whole_ms(Duration duration) { return static_cast<std::uint32_t>(duration / std::chrono::milliseconds(1)); }
+
 }  // namespace
 
 ClusterDuties::ClusterDuties(Options options)
@@ -154,6 +156,7 @@ task<Heartbeat> ClusterDuties::report() {
       heartbeat.add_unused_metadata_drives(std::move(path));
     }
     const metadata::MetadataStatus status = member->status();
+    heartbeat.set_lag_ms(whole_ms(status.group.lag));
     auto copies = status.log;
     const auto works = [](const auto& copy) { return copy.healthy; };
     heartbeat.set_metadata_failed(status.has_left_a_group || std::ranges::none_of(copies, works) ||
@@ -198,6 +201,9 @@ task<Heartbeat> ClusterDuties::report() {
 
 void ClusterDuties::report_drives(Heartbeat& heartbeat) const {
   for (const auto& drive : options_.drives.all()) {
+    if (drive->is_well() && drive->has_slow_syncs) {
+      heartbeat.set_slow_sync_ms(std::max(heartbeat.slow_sync_ms(), whole_ms(drive->probe_time)));
+    }
     if (drive->files.sickness() != Sickness::slow) continue;
     heartbeat.add_slow_drives(metadata::cluster::drive_name(options_.self, drive->open.path));
   }

@@ -10,6 +10,7 @@ namespace {
 
 // A drive that alone is busy, as in a rebuild, is not slow. This allows for 20 MB/s.
 constexpr Duration kTimePerByte = std::chrono::nanoseconds(50);
+constexpr unsigned kLastingRounds = 20;
 
 Result<void> probe_read(Disk& disk) {
   alignas(kDirectAlignment) std::array<std::byte, kDirectAlignment> page{};
@@ -92,6 +93,9 @@ void DriveMonitor::judge(LocalDrive& drive, Watch& watch, std::vector<Duration> 
         field("drive", path), field("probe_ms", watch.latency / std::chrono::milliseconds(1)));
     drive.files.set_slow(watch.judge.is_slow());
   }
+  watch.slow_rounds = watch.last_excess >= WatchedDisk::kSlowCall ? watch.slow_rounds + 1 : 0;
+  drive.has_slow_syncs = watch.slow_rounds >= kLastingRounds;
+  drive.probe_time = watch.judge.is_slow() ? Duration::zero() : watch.last;
   const bool is_read_only = drive.files.is_read_only();
   const bool is_new = is_read_only && !watch.writability.is_sick();
   if (is_new) LOG(error, "serve", "drive takes no writes", field("drive", path), field("error", drive.files.rejection().message));

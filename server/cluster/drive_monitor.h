@@ -28,6 +28,7 @@ class DriveMonitor {
     Duration latency{0};                            // likewise, or of the one under way
     std::uint64_t bytes_before = 0, bytes_now = 0;  // transferred, at the last two rounds
     Duration last_excess{0}, excess{0};             // as `last` and `latency`, less the time for the drive's other work
+    unsigned slow_rounds = 0;                       // in a row
     bool is_writable = false;
     SlownessJudge judge;
     Probation writability;

@@ -239,10 +239,13 @@ bool LocalDrives::hangs() const {
   });
 }
 
+// One call may consist of many syncs, as the flush of a store does. A drive that answers its probes slowly gets time for them.
 void LocalDrives::give_up_hanging() {
+  constexpr int kSyncsInCall = 20;
+  constexpr Duration kSlowestSync = std::chrono::seconds(5);
   const Duration patience = std::chrono::seconds(config_.drive_timeout_seconds);
   for (const auto& drive : drives_) {
-    if (!drive->calls.overdue(patience)) continue;
+    if (!drive->calls.overdue(patience + kSyncsInCall * std::min(drive->probe_time, kSlowestSync))) continue;
     drive->files.set_down(true);
     drive->calls.give_up(Error(Errc::unavailable, fmt::format("no response for {} s", config_.drive_timeout_seconds)));
   }

@@ -84,6 +84,8 @@ struct LocalDrive {
   std::string outage;      // why it is down or lost
   bool is_lost = false;
   std::string read_error;  // of the last probe
+  Duration probe_time{0};       // of the last probe that ended, unless the drive is slower than its peers
+  bool has_slow_syncs = false;  // all probes have been slow for a while
   std::string copy_error;  // why it cannot get its copy of the metadata
   TimePoint next_opening = TimePoint::max(), next_copy = TimePoint::min();  // attempts
   bool locked_late = false;  // by the prober, after open.rejection

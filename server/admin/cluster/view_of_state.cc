@@ -98,6 +98,22 @@ void add_slow_drives(const NodeReport* report, std::vector<Problem>& problems) {
   }
 }
 
+void add_slow_node(const NodeReport* report, std::vector<Problem>& problems) {
+  constexpr std::uint32_t kStarvedLagMs = 100;
+  if (report == nullptr || !report->up) return;
+  const std::string node = to_string(report->node);
+  // On a starved node the drives look slow too.
+  if (report->lag_ms >= kStarvedLagMs) {
+    problems.push_back({Health::warn, "NODE_SLOW",
+                        fmt::format("{} is short of processor time: its work waits {} ms on average", node, report->lag_ms),
+                        "raise its CPU limit, or stop other programs on its machine; check that it does not swap", node});
+  } else if (report->slow_sync_ms != 0) {
+    problems.push_back({Health::warn, "NODE_SLOW",
+                        fmt::format("{} writes slowly: its drives take {:.1f} s to sync", node, report->slow_sync_ms / 1000.0),
+                        "check its drives for other load, and cloud volumes for throttling", node});
+  }
+}
+
 std::uint64_t room_for_a_copy(const NodeReport& report) {
   std::uint64_t largest = 0;
   for (const DriveReport& drive : report.drives) largest = std::max(largest, drive.metadata);
@@ -362,6 +378,7 @@ Result<ClusterView> view_of_state(const metadata::Metadata::VersionedClusterStat
   out.reported = link_problems(out.nodes, reports);
   for (const auto& node : state.nodes()) add_failed_copies(report_of(reports, node.id()), out.reported);
   for (const auto& node : state.nodes()) add_slow_drives(report_of(reports, node.id()), out.reported);
+  for (const auto& node : state.nodes()) add_slow_node(report_of(reports, node.id()), out.reported);
   for (const auto& drive : state.drives()) {
     DriveView& view = out.drives.emplace_back(drive_view(state, drive, report_of(reports, drive.node())));
     view.stuck_drain = stuck_drain(state, drive, report_of(reports, drive.node()));

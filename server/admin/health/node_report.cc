@@ -123,6 +123,8 @@ std::vector<NodeReport> reports_of(const std::vector<metadata::cluster::NodeStat
     }
     report.slow_drives.assign(status.last.slow_drives().begin(), status.last.slow_drives().end());
     for (const auto& copy : status.last.failed_copies()) report.failed_copies.push_back({copy.name(), copy.error()});
+    report.slow_sync_ms = status.last.slow_sync_ms();
+    report.lag_ms = status.last.lag_ms();
     report.silent_for = status.silent_for;
     for (const auto& group : status.last.groups()) report.groups.push_back(group_view(status.node, group));
     for (const auto& job : status.last.jobs()) report.jobs.push_back(job_report(job));

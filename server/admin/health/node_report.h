@@ -66,6 +66,7 @@ struct NodeReport {
   metadata::cluster::LinkFault link_fault = {};
   bool is_doubted = false;  // as in NodeStatus
   std::vector<Problem> certificate_problems = {};
+  std::uint32_t slow_sync_ms = 0, lag_ms = 0;  // as in Heartbeat
 };
 
 std::vector<NodeReport> reports_of(const std::vector<metadata::cluster::NodeStatus>& nodes);

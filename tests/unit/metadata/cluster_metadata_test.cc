@@ -25,6 +25,7 @@ class MemberOfGroup final : public rpc::Handler {
         service_([&state](GroupId) { return &state; }, [&leader](GroupId) { return leader; }) {}
   bool stands_still = false;   // and answers nobody
   bool lose_next = false;      // carries the next command out, and loses the leadership before it says so
+  Duration commit_time{};
   std::uint64_t asked = 0;
   ReadRequest last_read;
 
@@ -40,6 +41,10 @@ class MemberOfGroup final : public rpc::Handler {
       status.set_error(static_cast<std::uint32_t>(Errc::not_leader));
       status.set_leader(static_cast<std::uint32_t>(leader_));
       co_return rpc::Reply{status.SerializeAsString(), Bytes()};
+    }
+    if (commit_time != Duration::zero()) {
+      co_await clock_.sleep(std::min(commit_time, ctx.deadline - clock_.now()));
+      if (clock_.now() >= ctx.deadline) co_return Error(Errc::deadline, "no answer");
     }
     auto reply = co_await service_.handle(ctx, peer, method, std::move(header), std::move(payload));
     if (std::exchange(lose_next, false)) co_return Error(Errc::unknown_outcome, "the leadership was lost");
@@ -187,6 +192,23 @@ TEST_CASE("a leader that stands still is given up for another") {
   group.leader = NodeId{2};
   REQUIRE(group.world.run(group.metadata->bucket(Context(), "b")).has_value());
   CHECK(group.world.now_ns() < 4'000'000'000);
+}
+
+TEST_CASE("a leader whose commits are slow is waited for, but only until they are fast again") {
+  Group group;
+  group.member(4).commit_time = seconds(20);
+  REQUIRE(group.commit(create_bucket("a")).has_value());
+  const std::uint64_t asked = group.member(4).asked;
+  REQUIRE(group.commit(create_bucket("b")).has_value());
+  CHECK(group.member(4).asked == asked + 1);
+
+  group.member(4).commit_time = {};
+  REQUIRE(group.commit(create_bucket("c")).has_value());
+  group.member(4).stands_still = true;
+  group.leader = NodeId{2};
+  const TimePoint began = group.world.clock().now();
+  REQUIRE(group.commit(create_bucket("d")).has_value());
+  CHECK(group.world.clock().now() - began < seconds(3));
 }
 
 TEST_CASE("without a leader the caller learns it in time, and whether a command may have happened") {

@@ -216,6 +216,23 @@ TEST_CASE("an old failure does not refuse the calls that come during a new attem
   for (int call = 0; call < 2; ++call) CHECK(a.call(n2, "echo", 10ms).error().code == Errc::deadline);
 }
 
+TEST_CASE("after a handshake has timed out, the next one may take longer") {
+  TestCluster cluster;
+  TestNode a(cluster, n1), b(cluster, n2);
+  std::promise<void> resumed;
+  const std::shared_future<void> resumption = resumed.get_future();
+  for (const Executor& thread : b.executors()) asio::post(thread, [resumption] { resumption.wait(); });
+  a.knows({b.address()});
+  CHECK(!a.call(n2, "echo").has_value());
+  std::this_thread::sleep_for(200ms);
+  CHECK(!a.call(n2, "echo").has_value());  // starts the second attempt
+  std::this_thread::sleep_for(2500ms);
+  resumed.set_value();
+  const TimePoint until = a.clock.now() + 10s;
+  while (a.metrics.connections.value() == 0 && a.clock.now() < until) std::this_thread::sleep_for(10ms);
+  CHECK(a.metrics.connections.value() == 1);
+}
+
 TEST_CASE("a node at a new address is followed, and calls under way at the old one are still answered") {
   TestCluster cluster;
   TestNode a(cluster, n1), before(cluster, n2), after(cluster, n2);

@@ -20,6 +20,7 @@ const TITLES = {
   DRIVE_FULL: ["A drive is full", "硬盘已满"],
   DOMAIN_DOWN: ["A whole zone or rack is down", "整个可用区或机架离线"],
   NODE_DOWN: ["A node is down", "节点离线"],
+  NODE_SLOW: ["A node is slow", "节点响应缓慢"],
   NODE_UNREACHABLE: ["A node runs, but its network is faulty", "节点正在运行，但其网络有故障"],
   LINK_BROKEN: ["A link between nodes is broken", "节点之间的链路中断"],
   NODE_OUT: ["A node was marked out", "节点已被标记为移出"],
@@ -136,6 +137,7 @@ const REMEDIES = {
     "Check its power and network, and start its nodes. Only if it is permanently lost, add its replacement and give it up.",
     "请检查其供电和网络，并启动其中的节点。仅当它已永久丢失时，才在添加替代节点后放弃它。",
   ],
+  NODE_SLOW: ["Give it more processor time or faster drives.", "请为其提供更多处理器时间或更快的硬盘。"],
   NODE_DOWN: [
     "Start it. Only if it is permanently lost, give it up, so that its data is rebuilt.",
     "请启动该节点。仅当它已永久丢失时才放弃它，以便重建其数据。",
@@ -229,6 +231,7 @@ const PLACES: Partial<Record<Code, "nodes" | "jobs">> = {
   DRIVE_FULL: "nodes",
   DOMAIN_DOWN: "nodes",
   NODE_DOWN: "nodes",
+  NODE_SLOW: "nodes",
   NODE_UNREACHABLE: "nodes",
   LINK_BROKEN: "nodes",
   NODE_OUT: "nodes",
