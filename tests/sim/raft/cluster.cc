@@ -99,6 +99,10 @@ void Cluster::fail_sync(NodeId node, std::size_t drive, std::uint64_t after) {
   faulty_drives_[node].insert(drive);
 }
 
+void Cluster::set_sync_time(NodeId node, Duration time) {
+  for (std::size_t i = 0; i < machine(node).drives(); ++i) machine(node).drive_thread(i).set_cost(time);
+}
+
 std::optional<NodeId> Cluster::leader() {
   std::optional<NodeId> best;
   std::uint64_t term = 0;
@@ -124,12 +128,12 @@ KvCommand Cluster::put(const std::string& key) {
   return command;
 }
 
-task<Result<std::string>> Cluster::propose(NodeId node, KvCommand command, Duration allowed) {
+task<Result<std::string>> Cluster::propose(NodeId node, KvCommand command, Duration allowed, Purpose purpose) {
   const auto life = machine(node).life();
   if (!life) co_return Error(Errc::not_leader, "the machine is off");
   Context ctx;
   ctx.deadline = machine(node).clock().now() + allowed;
-  auto result = co_await life->group->propose(ctx, command.text(), Purpose::takes_space);
+  auto result = co_await life->group->propose(ctx, command.text(), purpose);
   // The client of a machine that lost power hears nothing.
   if (life->dead) co_return Error(Errc::unknown_outcome, "the connection broke");
   if (result) {
@@ -258,7 +262,7 @@ Duration Cluster::patience() {
 
 bool Cluster::step() {
   if (oracle_.failure() || !world_.step()) return false;
-  ++steps_;
+  if (++steps_ % 64 == 0) liveness_.observe();
   for (auto& each : machines_) {
     if (each->power_lost()) cut(each->id(), sim::kCrashes[choices_.below(std::size(sim::kCrashes))]);
     if (steps_ % 16 != 0) continue;
@@ -315,29 +319,67 @@ std::string Cluster::describe() {
   return members;
 }
 
+void Cluster::repair(NodeId node) {
+  Machine& repaired = machine(node);
+  repaired.clock().set_rate(1);
+  for (std::size_t i = 0; i < repaired.drives(); ++i) {
+    repaired.disk(i).set_capacity(1ull << 40);
+    repaired.disk(i).fail_sync_after(UINT64_MAX);
+    repaired.drive_thread(i).set_cost(Duration(0));
+  }
+}
+
+// A node that left the group during the faults is restarted.
+void Cluster::supervise(NodeId node) {
+  start(node);
+  if (const auto life = machine(node).life(); life && life->node->failure()) stop(node);
+}
+
+// A leader whose drive is full takes only commands that free space, until the cluster's controller replaces it.
+task<bool> Cluster::commit_and_read(NodeId node, Duration allowed) {
+  if (!co_await propose(node, put("probe"), allowed, Purpose::frees_space)) co_return false;
+  co_return (co_await read(node, "probe", allowed)).has_value();
+}
+
+LivenessPhase::Subject Cluster::liveness_subject() {
+  LivenessPhase::Subject subject;
+  subject.nodes = options_.founders + options_.spares;
+  subject.election = election();
+  subject.replicas = [this](NodeId node) {
+    const auto life = machine(node).life();
+    return life ? std::vector{life->group->status()} : std::vector<GroupStatus>();
+  };
+  subject.is_merged = [](GroupId) { return false; };
+  subject.repair = [this](NodeId node) { repair(node); };
+  subject.supervise = [this](NodeId node) { supervise(node); };
+  subject.crash = [this](NodeId node) { cut(node, sim::Crash::random); };
+  subject.set_sync_time = [this](NodeId node, Duration time) { set_sync_time(node, time); };
+  subject.processor = [this](NodeId node) -> sim::SimThread& { return machine(node).processor(); };
+  subject.commit_and_read = [this](NodeId node, GroupId, Duration allowed) { return commit_and_read(node, allowed); };
+  subject.run_for = [this](Duration duration) {
+    run_for(duration);
+    return !oracle_.failure();
+  };
+  return subject;
+}
+
+void Cluster::check_liveness() {
+  stop_clients();  // slow commits would leave too many outcomes unknown for the oracle
+  if (const std::string violation = liveness_.run(); !violation.empty()) oracle_.broken(violation + ":" + describe());
+}
+
 void Cluster::converge() {
   network_.set_faults(sim::LinkFaults());
   network_.set_raft_filter(nullptr);
   network_.heal();
-  for (auto& each : machines_) {
-    each->clock().set_rate(1);
-    for (std::size_t i = 0; i < each->drives(); ++i) {
-      each->disk(i).set_capacity(1ull << 40);
-      each->disk(i).fail_sync_after(UINT64_MAX);
-      each->drive_thread(i).set_cost(Duration(0));
-    }
-  }
+  for (auto& each : machines_) repair(each->id());
   stop_clients();
   served_ = false;
   std::uint64_t next_try = 0;
   const auto serves = [&] {
     if (world_.now_ns() < next_try) return false;
     next_try = world_.now_ns() + 200'000'000;
-    for (auto& each : machines_) {
-      start(each->id());
-      // One that gave up its membership while there were faults is started again, as its supervisor would.
-      if (const auto life = each->life(); life && life->node->failure()) stop(each->id());
-    }
+    for (auto& each : machines_) supervise(each->id());
     if (served_) return equal();
     spawn(world_.executor(), gate_, "probe", probe());
     return false;

@@ -2,6 +2,7 @@
 // oracle that watches. The nemesis and the scenarios do things to it. The same seed gives the same run.
 #pragma once
 
+#include "tests/sim/raft/liveness.h"
 #include "tests/sim/raft/machine.h"
 
 namespace gabion::metadata::raft::test {
@@ -39,6 +40,7 @@ class Cluster {
   // The node's next start ends these two faults.
   void fill_drive(NodeId node, std::size_t drive, std::uint64_t capacity);
   void fail_sync(NodeId node, std::size_t drive, std::uint64_t after);
+  void set_sync_time(NodeId node, Duration time);  // of all its drives
   bool off(NodeId node) { return machine(node).off(); }
   // The member that leads in the highest term, as members themselves see it.
   std::optional<NodeId> leader();
@@ -47,7 +49,8 @@ class Cluster {
   void start_clients(std::size_t n);
   void stop_clients();
   // One command through one member.
-  task<Result<std::string>> propose(NodeId node, KvCommand command, Duration allowed);
+  task<Result<std::string>> propose(NodeId node, KvCommand command, Duration allowed,
+                                    Purpose purpose = Purpose::takes_space);
   task<Result<std::uint64_t>> read(NodeId node, std::string key, Duration allowed, Context ctx = {});
   KvCommand put(const std::string& key);  // a new value
 
@@ -68,6 +71,8 @@ class Cluster {
   bool run(task<void> work, Duration limit = std::chrono::seconds(120));
 
   // --- The end ---
+  // Runs the LivenessPhase.
+  void check_liveness();
   // No faults any more: all machines run, and all links work. The group must come to serve, and all members to be equal.
   // What is not so is a broken promise.
   void converge();
@@ -85,6 +90,10 @@ class Cluster {
   task<void> do_stop(NodeId node);
   task<void> do_close();
   task<void> probe();
+  void repair(NodeId node);
+  void supervise(NodeId node);
+  task<bool> commit_and_read(NodeId node, Duration allowed);
+  LivenessPhase::Subject liveness_subject();
   std::string describe();
   bool equal();
   NodeId client_choice();
@@ -103,6 +112,7 @@ class Cluster {
   std::set<NodeId> busy_;  // starting or stopping
   std::map<NodeId, std::set<std::size_t>> faulty_drives_;  // since the node's last start began
   Gate gate_;
+  LivenessPhase liveness_{world_, network_, gate_, options_.seed, liveness_subject()};
   bool clients_stop_ = false;
   bool served_ = false;  // a probe
   std::uint64_t numbers_ = 0;

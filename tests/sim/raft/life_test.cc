@@ -1,5 +1,5 @@
 // Lives of a group with real Raft in it: whatever the nemesis does, no promise is broken, and when it stops the group serves.
-// Invariants (docs/develop/simulation.md): D1, D2, C1, C7 (oracle.h) all along; L1 once the troubles end.
+// Invariants (docs/develop/simulation.md): D1, D2, C1, C7 (oracle.h) all along; L2 and L1 once the troubles end.
 #include <catch2/catch_test_macros.hpp>
 
 #include "tests/sim/metadata/quiet.h"
@@ -30,6 +30,7 @@ Total live_all(std::uint64_t usual, std::optional<Troubles> troubles) {
     LifeOptions options;
     options.seed = seed;
     options.troubles = troubles;
+    options.checks_liveness = true;
     const LifeStory story = live(options);
     INFO("GABION_SIM_SEED=" << seed << " with " << story.troubles << ": " << story.failure);
     REQUIRE(story.failure.empty());
@@ -73,6 +74,7 @@ TEST_CASE("the same seed lives the same life") {
   be_quiet();
   for (LifeOptions options; options.seed <= 4; ++options.seed) {
     options.lasts = 4s;
+    options.checks_liveness = true;
     const LifeStory first = live(options), second = live(options);
     CHECK(first.fingerprint == second.fingerprint);
     CHECK(first.acknowledged == second.acknowledged);

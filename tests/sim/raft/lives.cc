@@ -36,6 +36,7 @@ LifeStory live(const LifeOptions& options) {
   cluster->start_clients(3 + choices.below(6));
   cluster->run_for(2s);
   nemesis.rage(options.lasts);
+  if (options.checks_liveness && !cluster->oracle().failure()) cluster->check_liveness();
   if (!cluster->oracle().failure()) cluster->converge();
   const bool closed = cluster->close();
   LifeStory story;

@@ -11,6 +11,7 @@ struct LifeOptions {
   Duration lasts = std::chrono::seconds(12);
   std::optional<Troubles> troubles;  // otherwise as the seed says
   StateFlaw flaw = StateFlaw::none;
+  bool checks_liveness = false;  // runs the LivenessPhase after the troubles
 };
 
 struct LifeStory {

@@ -1,6 +1,6 @@
 // Replicas move between machines and ranges split by themselves, while machines, drives and the network fail.
 // GABION_SIM_SEED repeats a life, GABION_SIM_SEEDS sets how many are lived.
-// Invariants (docs/develop/simulation.md): D1; L1 once the troubles end.
+// Invariants (docs/develop/simulation.md): D1; L2 and L1 once the troubles end.
 #include <catch2/catch_test_macros.hpp>
 
 #include "common/planted_bugs.h"

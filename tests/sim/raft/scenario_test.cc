@@ -451,6 +451,57 @@ TEST_CASE("three of four voters elect a leader if the lost one could send a demo
   stage.finish();
 }
 
+TEST_CASE("a leader keeps its place while all syncs are slow, and loses it when only its own are") {
+  for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+    Stage stage(seed, 3);
+    stage->start_all();
+    REQUIRE(stage.commit(3));
+    const NodeId leader = stage.leader();
+    const std::size_t terms = stage->oracle().terms();
+    const auto write_for_a_while = [&stage, leader] {
+      for (int i = 0; i < 60; ++i) {
+        stage.propose(leader, 1, 60s);
+        stage->run_for(stage->election());
+      }
+    };
+    for (std::uint32_t n = 1; n <= 3; ++n) stage->set_sync_time(NodeId{n}, 5 * stage->election());
+    write_for_a_while();
+    CHECK(stage->oracle().acknowledgements() > 3);
+    CHECK(stage->oracle().terms() == terms);
+    for (std::uint32_t n = 1; n <= 3; ++n) {
+      if (NodeId{n} != leader) stage->set_sync_time(NodeId{n}, {});
+    }
+    write_for_a_while();
+    CHECK(stage.leader() != leader);
+    stage.finish();
+  }
+}
+
+TEST_CASE("after a time of slow syncs, a lost leader is replaced as soon as before") {
+  for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+    Stage stage(seed, 3);
+    for (std::uint32_t n = 1; n <= 3; ++n) stage->set_sync_time(NodeId{n}, 5 * stage->election());
+    stage->start_all();
+    stage.leader(300 * stage->election());
+    for (std::uint32_t n = 1; n <= 3; ++n) stage->set_sync_time(NodeId{n}, {});
+    REQUIRE(stage.commit(3));
+    stage->run_for(stage->election());
+    const NodeId leader = stage.leader();
+    stage->cut(leader, sim::Crash::keep_all);
+    CHECK(stage.leader_other_than(leader, 5 * stage->election()).has_value());  // allows for one split vote
+    stage.finish();
+  }
+}
+
+TEST_CASE("a member is added while each commit takes longer than the deadline of an attempt") {
+  Stage stage(1, 3, 1);
+  stage->start_all();
+  REQUIRE(stage.commit(3));
+  for (std::uint32_t n = 1; n <= 3; ++n) stage->set_sync_time(NodeId{n}, 3s);
+  CHECK(stage.change(Change::add, NodeId{4}));
+  stage.finish();
+}
+
 TEST_CASE("a command after a pause does not wait for a heartbeat") {
   Stage stage(11, 3);
   stage->start_all();

@@ -42,6 +42,7 @@ SplitCluster::SplitCluster(std::uint64_t seed, SplitTroubles troubles)
     machines_.push_back(std::make_unique<SplitMachine>(NodeId{n}, world_, network_, choices_, options));
   }
   if (troubles_.placed) found_placement();
+  liveness_.emplace(world_, network_, gate_, seed, liveness_subject());
 }
 
 SplitCluster::~SplitCluster() = default;
@@ -71,6 +72,7 @@ std::string SplitCluster::describe() {
 
 bool SplitCluster::step() {
   if (!failure_.empty() || !world_.step()) return false;
+  if (++steps_ % 256 == 0) liveness_->observe();
   for (auto& machine : machines_) {
     if (machine->power_lost()) cut_machine(*machine);
   }
@@ -443,6 +445,7 @@ void SplitCluster::live_merges(const std::function<bool()>& calm) {
     if (choices_.below(3) == 0) tend();
     if (choices_.below(6) == 0) heal();
   }
+  check_liveness();
   heal();
   // A drive that has failed is cleared at the next start.
   run_until([&] { return calm() && busy_.empty(); }, kSplitConvergence);
@@ -471,6 +474,7 @@ bool SplitCluster::live(std::vector<std::string> places, Duration lasts) {
     if (troubles_.placed && choices_.below(3) == 0) tend();
     if (troubles_.placed && choices_.below(6) == 0) heal();
   }
+  check_liveness();
   heal();
   state_.mutable_range_policy()->set_automatic(false);
   operating_ = false;

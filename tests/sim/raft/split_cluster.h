@@ -2,6 +2,7 @@
 // fail, and members come and go. What must hold:
 //   once          a command that was acknowledged happened once, also when it was sent again, to whichever group
 //   there         what was acknowledged is read from then on, and is in exactly one group at the end
+//   live          after the troubles, each group serves with a healed quorum (split_liveness.cc)
 //   equal         in the end all members of a group have the same state
 // With `placed`, the real planner splits the ranges and moves their replicas among six machines (split_placement.cc), and also:
 //   kept          no machine drops a replica while it is a voter of the group
@@ -13,6 +14,7 @@
 #include <set>
 
 #include "metadata/cluster/placement.h"
+#include "tests/sim/raft/liveness.h"
 #include "tests/sim/raft/split_machine.h"
 
 namespace gabion::metadata::test {
@@ -98,6 +100,13 @@ class SplitCluster {
   task<bool> divide(std::string place, GroupId child);
   task<void> trim(GroupId group);
 
+  // --- The liveness phase ---
+  raft::test::LivenessPhase::Subject liveness_subject();
+  SplitMachine& machine_of(NodeId node) { return *machines_[static_cast<std::size_t>(node) - 1]; }
+  void repair(SplitMachine& machine);
+  task<bool> commit_and_read(NodeId node, GroupId group, Duration allowed);
+  void check_liveness();
+
   // --- With `placed` ---
   struct Known {  // by one machine
     ClusterState state;
@@ -153,6 +162,8 @@ class SplitCluster {
   bool operating_ = true;
   std::string failure_;
   Gate gate_, closing_;
+  std::optional<raft::test::LivenessPhase> liveness_;
+  std::uint64_t steps_ = 0;
 };
 
 }  // namespace gabion::metadata::test

@@ -1,6 +1,6 @@
 // Lives of a cluster whose groups are divided while it is used: whatever machines, drives and the network do meanwhile, no
 // command is lost or done twice. GABION_SIM_SEED repeats one, GABION_SIM_SEEDS sets how many are lived.
-// Invariants (docs/develop/simulation.md): D1; L1 once the troubles end.
+// Invariants (docs/develop/simulation.md): D1; L2 and L1 once the troubles end.
 #include <catch2/catch_test_macros.hpp>
 
 #include "tests/sim/metadata/quiet.h"

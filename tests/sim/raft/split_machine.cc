@@ -35,7 +35,7 @@ LocalMetadataOptions SplitMachine::metadata_options(Life& life) {
   options.fetch = life.fetcher.get();
   options.timing.tick = 20ms;
   options.timing.heartbeat = 60ms;
-  options.timing.election = 300ms;
+  options.timing.election = kElection;
   for (std::size_t i = 0; i < disks_.size(); ++i) {
     options.drives.emplace_back(drive_ids_[i], disks_[i].get(), "", threads_[i]->executor());
   }

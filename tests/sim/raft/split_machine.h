@@ -13,6 +13,7 @@ namespace gabion::metadata::test {
 
 class SplitMachine {
  public:
+  static constexpr Duration kElection = std::chrono::milliseconds(300);
   struct Options {
     std::size_t drives = 2;
     std::uint64_t checkpoint_log_bytes = 16 * KiB;
@@ -52,6 +53,7 @@ class SplitMachine {
   std::shared_ptr<Life> life() const { return life_ && life_->up && !life_->dead ? life_ : nullptr; }
   sim::SimThread& processor() { return processor_; }
   sim::SimThread& background() { return background_; }  // of checkpoints
+  sim::SimThread& drive_thread(std::size_t drive) { return *threads_[drive]; }
   sim::SimDisk& disk(std::size_t drive) { return *disks_[drive]; }
   std::size_t drives() const { return disks_.size(); }
   DriveId drive_id(std::size_t drive) const { return drive_ids_[drive]; }

@@ -140,13 +140,19 @@ void SimNetwork::heal() {
   clogged_until_.clear();
 }
 
+void SimNetwork::heal_among(std::set<NodeId> nodes) {
+  sound_ = std::move(nodes);
+  std::erase_if(cuts_, [this](const auto& link) { return sound_.contains(link.first) && sound_.contains(link.second); });
+}
+
 std::uint64_t SimNetwork::arrival(NodeId from, NodeId to) {
   std::uint64_t leaves = world_.now_ns();
   if (const auto clogged = clogged_until_.find({from, to}); clogged != clogged_until_.end())
     leaves = std::max(leaves, clogged->second);
-  std::uint64_t takes = nanoseconds(faults_.latency_min);
-  takes += world_.rng().below(nanoseconds(faults_.latency_max - faults_.latency_min) + 1);
-  if (strikes(faults_.late)) takes += world_.rng().below(nanoseconds(faults_.late_by) + 1);
+  const LinkFaults link = faults(from, to);
+  std::uint64_t takes = nanoseconds(link.latency_min);
+  takes += world_.rng().below(nanoseconds(link.latency_max - link.latency_min) + 1);
+  if (strikes(link.late)) takes += world_.rng().below(nanoseconds(link.late_by) + 1);
   return leaves + takes;
 }
 
@@ -154,12 +160,12 @@ std::uint64_t SimNetwork::arrival(NodeId from, NodeId to) {
 
 void SimNetwork::send_raft(NodeId from, NodeId to, metadata::raft::GroupId group, std::string message) {
   ++messages_;
-  if (!attached(from) || !passable(from, to) || strikes(faults_.lost) ||
+  if (!attached(from) || !passable(from, to) || strikes(faults(from, to).lost) ||
       (raft_filter_ && !raft_filter_(from, to, message))) {
     ++lost_;
     return;
   }
-  for (int copies = strikes(faults_.doubled) ? 2 : 1; copies > 0; --copies) {
+  for (int copies = strikes(faults(from, to).doubled) ? 2 : 1; copies > 0; --copies) {
     world_.at(arrival(from, to), [this, from, to, group, message] {
       const auto target = end(to);
       if (!target || !target->raft || !passable(from, to)) return;
@@ -173,11 +179,11 @@ void SimNetwork::send_raft(NodeId from, NodeId to, metadata::raft::GroupId group
 
 void SimNetwork::post(NodeId from, NodeId to, Question question) {
   ++messages_;
-  if (!attached(from) || !passable(from, to) || strikes(faults_.lost)) {
+  if (!attached(from) || !passable(from, to) || strikes(faults(from, to).lost)) {
     ++lost_;
     return;
   }
-  for (int copies = strikes(faults_.doubled) ? 2 : 1; copies > 0; --copies) {
+  for (int copies = strikes(faults(from, to).doubled) ? 2 : 1; copies > 0; --copies) {
     world_.at(arrival(from, to), [this, from, to, question] {
       const auto target = end(to);
       if (!target || target->handler == nullptr || !passable(from, to)) return;
@@ -216,7 +222,7 @@ void SimNetwork::ask(NodeId from, NodeId to, Question question, std::shared_ptr<
     // Perhaps there was a connection already, and the question went into it.
     return break_off(exchange, world_.rng().below(2) == 0 ? Errc::unavailable : Errc::unknown_outcome, kSilence);
   }
-  if (strikes(faults_.lost)) {
+  if (strikes(faults(from, to).lost)) {
     ++lost_;
     return break_off(exchange, Errc::unknown_outcome, faults_.latency_max);
   }
@@ -241,7 +247,7 @@ void SimNetwork::answer(NodeId from, NodeId to, std::weak_ptr<End> by, Result<rp
                         std::shared_ptr<Exchange> exchange) {
   ++messages_;
   const auto alive = by.lock();
-  if (!alive || end(to) != alive || strikes(faults_.lost)) {
+  if (!alive || end(to) != alive || strikes(faults(from, to).lost)) {
     ++lost_;
     return break_off(exchange, Errc::unknown_outcome, faults_.latency_max);
   }

@@ -57,6 +57,8 @@ class SimNetwork {
   // What is sent on the link waits until then.
   void clog(NodeId from, NodeId to, Duration duration);
   void heal();  // no cuts, no clogs
+  // Mends the links between these nodes, and exempts them from the LinkFaults until the next call.
+  void heal_among(std::set<NodeId> nodes);
   void set_raft_filter(RaftFilter filter) { raft_filter_ = std::move(filter); }
 
   std::uint64_t messages() const { return messages_; }
@@ -90,6 +92,9 @@ class SimNetwork {
   std::shared_ptr<End> end(NodeId node) const;
   bool passable(NodeId from, NodeId to) const { return !cuts_.contains({from, to}); }
   bool strikes(std::uint32_t per_mille) { return per_mille != 0 && world_.rng().below(1000) < per_mille; }
+  LinkFaults faults(NodeId from, NodeId to) const {
+    return sound_.contains(from) && sound_.contains(to) ? LinkFaults() : faults_;
+  }
   std::uint64_t arrival(NodeId from, NodeId to);
 
   void send_raft(NodeId from, NodeId to, metadata::raft::GroupId group, std::string message);
@@ -103,6 +108,7 @@ class SimNetwork {
 
   SimWorld& world_;
   LinkFaults faults_;
+  std::set<NodeId> sound_;
   RaftFilter raft_filter_;
   std::map<NodeId, std::shared_ptr<End>> ends_;
   std::map<NodeId, std::vector<std::shared_ptr<End>>> past_;  // disconnected, perhaps still answering
