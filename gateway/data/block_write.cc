@@ -1,17 +1,29 @@
 #include "gateway/data/block_write.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
 #include "common/disk/drive_full.h"
 #include "common/log.h"
 #include "common/planted_bugs.h"
+#include "ring/full_domains.h"
 
 namespace gabion::gateway::data {
 namespace {
 
 constexpr Duration kRingPoll = std::chrono::milliseconds(20);
+
+Error out_of_space_under(const SurvivalRule& rule, std::vector<std::string> domains) {
+  constexpr std::size_t kNamedMax = 6;
+  if (domains.size() > kNamedMax) {
+    domains[kNamedMax - 1] = fmt::format("and {} more", domains.size() - kNamedMax + 1);
+    domains.resize(kNamedMax);
+  }
+  return drive_full(fmt::format("{}{}", domains.size() > 1 ? "each of " : "", fmt::join(domains, ", ")))
+      .followed_by(", and new data must survive the loss of a " + rule.noun);
+}
 
 }  // namespace
 
@@ -134,6 +146,7 @@ void BlockWrite::put_done(unsigned index, const SharedView& view, std::size_t dr
     if (shard.pending == 0 && !shard.detour) shard.bytes = {};
   } else if (!result) {
     core_.deps.placement.call_failed(ctx_, view->drives[drive].id, result.error());
+    if (is_drive_full(result.error())) full_.insert(view->drives[drive].id);
     put_failed(index, view == view_ ? now : std::nullopt, result.error());
   } else if (!shard.placed && !shard.asked && !abandoned_) {
     try_next(index);
@@ -209,7 +222,31 @@ bool BlockWrite::safe() const {
     const auto count = std::count_if(placed.begin(), placed.end(), [](const auto& p) { return p.has_value(); });
     return count >= static_cast<std::ptrdiff_t>(layout_.needed());
   }
-  return Targets::safe(layout_, placed, view_->drives.size()) && view_->spread(placed);
+  return Targets::safe(layout_, placed, view_->drives.size()) && view_->spread(placed) && full_domains().empty();
+}
+
+std::vector<std::string> BlockWrite::full_domains() const {
+  const ring::Height rule = view_->survival.height;
+  if (full_.empty() || rule == ring::kDriveHeight) return {};
+  const ring::Ring& ring = *view_->ring;
+  const ring::Spread spread{layout_.needed(), layout_.shards(), block_.profile.total()};
+  std::vector<ring::DriveIndex> holders;
+  for (const Shard& shard : shards_) {
+    if (shard.placed) holders.push_back(static_cast<ring::DriveIndex>(*shard.placed));
+  }
+  if (view_->domains.survived(holders, spread.needed).meets(rule)) return {};
+  // A code that does not meet the rule even on its own drives is reported by health, and stays in use.
+  if (!ring::FailureModel(ring).of_partition(ring.partition_of(block_.id), spread).meets(rule)) return {};
+  const auto newest = core_.deps.placement.view();  // it has the drives that failed during this write
+  std::vector<ring::DriveSpace> spaces;
+  spaces.reserve(ring.drives().size());
+  for (const ring::Drive& drive : ring.drives()) {
+    const auto found = newest->find(drive.id);
+    spaces.push_back(full_.contains(drive.id)        ? ring::DriveSpace::full
+                     : found && newest->up(*found) ? ring::DriveSpace::free
+                                                   : ring::DriveSpace::down);
+  }
+  return ring::full_domains(ring, rule, spread, spaces);
 }
 
 std::vector<unsigned> BlockWrite::not_at_home() const {
@@ -226,6 +263,7 @@ std::vector<unsigned> BlockWrite::not_at_home() const {
 
 Error BlockWrite::refusal() const {
   core_.metrics.writes_refused.add();
+  if (auto domains = full_domains(); !domains.empty()) return out_of_space_under(view_->survival, std::move(domains));
   if (out_of_space_) return *out_of_space_;
   if (full_drives_) return {Errc::exhausted, "too many drives are full or busy to store the data safely"};
   if (stale_) return {Errc::unavailable, "the drives use a newer ring that this node has not received yet"};

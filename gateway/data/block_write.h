@@ -3,6 +3,7 @@
 // While the block is not safe, a shard whose drive takes too long goes to another drive as well, and to the next when that one is
 // late too, each time after twice the wait: what hangs is asked once, and drives that are merely busy are not flooded.
 // A drive that is known to be slow gets no shard, unless the block cannot be made safe without it.
+// A block is not safe if full domains keep it from meeting the survival rule.
 // A drive that knows a newer ring refuses its shard: the block then waits for that ring, once, and puts the shards that are
 // not stored yet where it says. Those that are stored stay where they are, to be moved like all others.
 #pragma once
@@ -10,6 +11,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "gateway/data/core.h"
@@ -63,6 +65,8 @@ class BlockWrite : public std::enable_shared_from_this<BlockWrite> {
   // The next look at the placement shows a newer ring: true when the block goes on by it.
   bool follow_ring();
   bool safe() const;
+  // Those that keep the block from meeting the rule: see ring/full_domains.h.
+  std::vector<std::string> full_domains() const;
   void wake_at(TimePoint when);
   Error refusal() const;
   std::vector<unsigned> not_at_home() const;
@@ -78,7 +82,7 @@ class BlockWrite : public std::enable_shared_from_this<BlockWrite> {
   const TimePoint started_;
   Targets targets_;
   std::vector<Shard> shards_;
-  std::set<DriveId> late_;
+  std::set<DriveId> late_, full_;
   std::shared_ptr<Event> changed_ = std::make_shared<Event>();
   TimePoint alarm_ = TimePoint::min();
   bool full_drives_ = false;

@@ -132,6 +132,7 @@ void Placement::publish() {
   view->leaving = leaving_;
   view->awaits_nodes = awaits_nodes_;
   view->rule = rule_;
+  view->survival = survival_;
   for (const ring::Drive& drive : ring_->drives()) {
     const auto it = std::find_if(members_.begin(), members_.end(), [&](const Member& m) { return m.id == drive.id; });
     view->drives.push_back(it != members_.end() ? *it : Member{drive.id, nullptr, DriveState::missing, "not attached"});
@@ -196,6 +197,7 @@ void Placement::update(Layout layout) {
   leaving_ = std::move(layout.leaving);
   awaits_nodes_ = layout.awaits_nodes;
   rule_ = layout.rule;
+  survival_ = std::move(layout.survival);
   publish();
 }
 

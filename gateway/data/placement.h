@@ -33,6 +33,12 @@ enum class DriveState {
 // Those beside STANDARD, with the profiles of their new blocks.
 using StorageClasses = std::map<std::string, erasure::Profile, std::less<>>;
 
+// The failure that the cluster must survive.
+struct SurvivalRule {
+  ring::Height height = ring::kDriveHeight;
+  std::string noun;  // "zone"
+};
+
 class Placement {
  public:
   struct Member {
@@ -66,6 +72,7 @@ class Placement {
     ring::Domains domains;
     std::size_t domain_count = 0;           // nodes with drives that take data
     ring::Height rule = ring::kNodeHeight;  // that re-encoding aims for
+    SurvivalRule survival;
     // These drives are of more than one node, or the cluster has too few nodes to ask for that: a node that is cut off
     // from all others must not take its own drives for the cluster.
     bool spread(const std::vector<std::optional<std::size_t>>& placed) const;
@@ -92,6 +99,7 @@ class Placement {
     std::set<DriveId> leaving;
     bool awaits_nodes = false;
     ring::Height rule = ring::kNodeHeight;
+    SurvivalRule survival;
     struct Drive {
       DriveId id;
       chunkserver::ShardStore* store = nullptr;
@@ -141,6 +149,7 @@ class Placement {
   std::set<DriveId> leaving_;
   bool awaits_nodes_ = false;
   ring::Height rule_ = ring::kNodeHeight;
+  SurvivalRule survival_;
   std::vector<Member> members_;  // attached ones, in order of attachment
   std::shared_ptr<const View> view_;
 };

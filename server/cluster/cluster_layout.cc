@@ -51,6 +51,8 @@ Result<void> ClusterLayout::apply(const metadata::ClusterState& state) {
   layout.profile = erasure::Profile{state.data_shards(), state.parity_shards()};
   layout.classes = metadata::cluster::classes_of(state);
   layout.rule = metadata::cluster::rule_for_codes(state);
+  const metadata::cluster::Levels levels = metadata::cluster::levels_of(state);
+  layout.survival = {levels.rule, levels.noun(levels.rule)};
   layout.tiers.assign(state.tiers().begin(), state.tiers().end());
   const metadata::ClusterState narrow = state.has_narrowing() ? metadata::cluster::when_narrow(state) : metadata::ClusterState();
   for (const metadata::DriveInfo& drive : narrow.drives()) {

@@ -5,7 +5,7 @@
 #include "maintenance/backup/restore/restores.h"
 #include "server/admin/backup/restore_api.h"
 #include "server/admin/cluster/cluster_control.h"
-#include "server/admin/cluster/room_view.h"
+#include "server/admin/health/room_view.h"
 #include "server/jobs/jobs.h"
 
 namespace gabion::serve {

@@ -12,8 +12,9 @@ METADATA = ["metadata/compressed.h", "metadata/level.h", "metadata/lineage.h", "
             "metadata/records.pb.h", "metadata/tree.pb.h", "metadata/version_log.pb.h", "metadata/tiering.pb.h",
             "metadata/block_index.pb.h", "metadata/every_group.h", "metadata/sharing.pb.h", "metadata/tiers.h",
             "metadata/record_follower.h"]
-DATA_PATH = BASE + METADATA + ["ring/ring.h", "ring/tolerance.h", "erasure", "chunkserver/shard_store.h", "chunkserver/ring_epochs.h",
-                               "metadata/loans.h", "metadata/wrapped_keys.h", "gateway/data", "gateway/data/keys"]
+DATA_PATH = BASE + METADATA + ["ring/ring.h", "ring/tolerance.h", "ring/full_domains.h", "erasure", "chunkserver/shard_store.h",
+                               "chunkserver/ring_epochs.h", "metadata/loans.h", "metadata/wrapped_keys.h", "gateway/data",
+                               "gateway/data/keys"]
 S3_FOLDERS = ["gateway/s3", "gateway/s3/bucket", "gateway/s3/multipart", "gateway/s3/object", "gateway/s3/web"]
 OBJECTS_FOLDERS = ["gateway/objects", "gateway/objects/disks", "gateway/objects/rules", "gateway/objects/serving"]
 OBJECTS = BASE + METADATA + OBJECTS_FOLDERS + ["gateway/aws", "gateway/usage/meter.h", "gateway/http/exchange.h", "gateway/iam",

@@ -14,7 +14,7 @@
 #include "server/admin/health/redundancy.h"
 #include "server/admin/json_texts.h"
 #include "server/admin/health/node_health.h"
-#include "server/admin/cluster/room_view.h"
+#include "server/admin/health/room_view.h"
 #include "server/admin/health/voters.h"
 
 namespace gabion::serve {

@@ -5,7 +5,7 @@
 #include "common/storage_classes.h"
 #include "metadata/cluster/classes.h"
 #include "metadata/tiers.h"
-#include "server/admin/cluster/room_view.h"
+#include "server/admin/health/room_view.h"
 
 namespace gabion::serve {
 

@@ -55,7 +55,8 @@ void add_full_drives(const ClusterView& view, std::vector<Problem>& problems) {
   const auto writable = std::count_if(view.drives.begin(), view.drives.end(), [](const DriveView& drive) {
     return drive.up && !drive.full && !drive.draining && !drive.out && !drive.metadata_only;
   });
-  const bool rejects = static_cast<unsigned>(writable) < view.data_shards + std::min(view.parity_shards, 1u);
+  const bool has_full_domain = std::ranges::any_of(problems, [](const Problem& found) { return found.code == "DOMAIN_FULL"; });
+  const bool rejects = has_full_domain || static_cast<unsigned>(writable) < view.data_shards + std::min(view.parity_shards, 1u);
   for (const DriveView& drive : view.drives) {
     if (!drive.full || !drive.up || drive.out) continue;
     const char* const effect = rejects ? "too few drives have room, so new data is rejected" : "new data goes to other drives";

@@ -3,17 +3,22 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "common/storage_classes.h"
 #include "common/text.h"
+#include "common/typed.h"
+#include "ring/full_domains.h"
 #include "ring/goals.h"
 #include "server/admin/health/redundancy.h"
+#include "server/admin/health/room_view.h"
 
 namespace gabion::serve {
 namespace {
 
 constexpr HealthCode kBelowRule = "PROTECTION_BELOW_RULE";
+constexpr double kNearlyFullDomainFree = 0.2;
 
 bool can_meet_rule(const StoredView& stored, erasure::Profile code) {
   const ring::Height rule = stored.levels.rule;
@@ -32,15 +37,15 @@ bool lacks_third_domain(const StoredView& stored) {
   return domains.size() < metadata::cluster::kDomainsForQuorum;
 }
 
-std::string lowering_advice(const Levels& levels) {
-  return fmt::format("or accept less: gabion admin cluster survive {}", levels.word(levels.rule - 1));
+std::string lowering_advice(const Levels& levels, ring::Height lower) {
+  return fmt::format("or accept less: gabion admin cluster survive {}", levels.word(lower));
 }
 
 std::string code_advice(const StoredView& stored, const CodingView& coding) {
   const Levels& levels = stored.levels;
   const bool is_class_good = can_meet_rule(stored, coding.wanted);
   if (!is_class_good && (lacks_third_domain(stored) || !can_meet_rule(stored, stored.best_code))) {
-    return fmt::format("add nodes in another {}; {}", levels.noun(levels.rule), lowering_advice(levels));
+    return fmt::format("add nodes in another {}; {}", levels.noun(levels.rule), lowering_advice(levels, levels.rule - 1));
   }
   const bool follows_standard = coding.storage_class == kReducedClass && stored.automatic_code && levels.codes_held;
   const std::string name = follows_standard ? std::string(kStandardClass) : coding.storage_class;
@@ -88,7 +93,8 @@ void voters_below_rule(const ClusterView& view, std::vector<Problem>& out) {
   if (groups.back() != 0) action += "; if they do not: gabion admin range auto on";
   const bool can_move = domains.size() >= metadata::cluster::kDomainsForQuorum;
   if (!can_move) {
-    action = fmt::format("add nodes with the metadata role until three {}s have one; {}", noun, lowering_advice(levels));
+    action = fmt::format("add nodes with the metadata role until three {}s have one; {}", noun,
+                         lowering_advice(levels, levels.rule - 1));
   }
   const std::string others = groups.size() == 1 ? "" : fmt::format(" and {} more", groups.size() - 1);
   out.push_back({Health::warn, kBelowRule,
@@ -97,11 +103,88 @@ void voters_below_rule(const ClusterView& view, std::vector<Problem>& out) {
                  std::move(action), "metadata", can_move ? Ends::by_itself : Ends::by_action});
 }
 
+double free_share(const DriveView& drive) { return static_cast<double>(drive.available) / static_cast<double>(drive.capacity); }
+
+// Indexed like Ring::drives().
+std::vector<ring::DriveSpace> drive_spaces(const ClusterView& view, bool counts_nearly_full) {
+  std::map<DriveId, ring::DriveSpace> up;
+  for (const DriveView& drive : view.drives) {
+    const bool is_full = drive.full || (counts_nearly_full && drive.known() && free_share(drive) <= kNearlyFullDomainFree);
+    if (drive.up && !drive.out) up[drive.id] = is_full ? ring::DriveSpace::full : ring::DriveSpace::free;
+  }
+  std::vector<ring::DriveSpace> out;
+  for (const ring::Drive& drive : view.stored.rings.front().drives()) {
+    out.push_back(up.contains(drive.id) ? up.at(drive.id) : ring::DriveSpace::down);
+  }
+  return out;
+}
+
+// DRIVE_NEARLY_FULL speaks for a cluster whose drives fill at the same pace.
+bool fills_evenly(const ClusterView& view) {
+  double least = 1, most = 0;
+  for (const DriveView& drive : view.drives) {
+    if (!drive.up || !drive.known() || drive.out || drive.draining || drive.metadata_only) continue;
+    least = std::min(least, free_share(drive));
+    most = std::max(most, free_share(drive));
+  }
+  return most <= 2 * least;
+}
+
+// It names the highest rule that gives room. The next lower one does not if, for example, each zone is a single node.
+std::string space_advice(const ClusterView& view, erasure::Profile code, std::span<const ring::DriveSpace> spaces,
+                         std::uint64_t room) {
+  const char* const advice = "add drives there, or delete data";
+  for (ring::Height lower = view.stored.levels.rule; lower-- > ring::kDriveHeight;) {
+    if (!ring::full_domains(view.stored.rings.front(), lower, {code.data, code.total()}, spaces).empty()) continue;
+    if (room_for(view, code, &DriveView::available, lower) <= 2 * room) continue;
+    return fmt::format("{}; {}", advice, lowering_advice(view.stored.levels, lower));
+  }
+  return advice;
+}
+
+// Returns whether any domain limits the class.
+bool add_full_domains(const ClusterView& view, const std::string& storage_class, erasure::Profile code, bool nearly,
+                      std::vector<Problem>& out) {
+  const Levels& levels = view.stored.levels;
+  const ring::Ring& current = view.stored.rings.front();
+  const ring::Spread spread{code.data, code.total()};
+  const std::vector<ring::DriveSpace> spaces = drive_spaces(view, nearly);
+  const std::vector<std::string> domains = ring::full_domains(current, levels.rule, spread, spaces);
+  if (domains.empty() || !ring::FailureModel(current).of_all_partitions(spread).meets(levels.rule)) return false;
+  const std::uint64_t room = room_for(view, code, &DriveView::available);
+  const std::string effect = fmt::format("uploads to {} are rejected, because they must survive the loss of a {}", storage_class,
+                                         levels.noun(levels.rule));
+  const std::string action = space_advice(view, code, spaces, room);
+  for (const std::string& domain : domains) {
+    const std::string name = printable(domain);
+    if (nearly) {
+      out.push_back({Health::warn, "DOMAIN_NEARLY_FULL",
+                     fmt::format("{} is nearly full: after {} more, {}", name, format_size(room), effect), action, name});
+    } else {
+      out.push_back({Health::error, "DOMAIN_FULL", fmt::format("{} is full: {}", name, effect), action, name});
+    }
+  }
+  return true;
+}
+
+// For the first class that they limit. Classes other than STANDARD count once they have data.
+void domains_without_room(const ClusterView& view, std::vector<Problem>& out) {
+  for (const bool nearly : {false, true}) {
+    if (nearly && fills_evenly(view)) return;
+    if (add_full_domains(view, std::string(kStandardClass), {view.data_shards, view.parity_shards}, nearly, out)) return;
+    for (const CodingView& coding : view.stored.codings) {
+      if (coding.bytes == 0 || coding.storage_class == kStandardClass) continue;
+      if (add_full_domains(view, coding.storage_class, coding.wanted, nearly, out)) return;
+    }
+  }
+}
+
 }  // namespace
 
 // A code without parity is the operator's choice. While nodes are out, NODE_OUT names the cause.
 void rule_problems(const ClusterView& view, std::vector<Problem>& out) {
   if (view.stored.rings.empty() || view.stored.levels.rule == ring::kDriveHeight) return;
+  domains_without_room(view, out);
   if (std::ranges::any_of(view.nodes, &NodeView::awaited)) return;
   data_below_rule(view.stored, out);
   voters_below_rule(view, out);

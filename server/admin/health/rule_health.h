@@ -1,4 +1,5 @@
-// PROTECTION_BELOW_RULE: data or metadata that would not meet the rule even with every node up and every job done. Pure.
+// Data or metadata that would not meet the rule even with every node up and every job done, and domains that lack the room for
+// new data to meet it. Pure.
 #pragma once
 
 #include <vector>

@@ -10,6 +10,7 @@
 
 #include "chunkserver/shard_store.h"
 #include "common/async.h"
+#include "common/disk/drive_full.h"
 #include "common/rng.h"
 
 namespace gabion::test {
@@ -82,7 +83,7 @@ class FakeShardStore final : public chunkserver::ShardStore {
     co_await pass_time();
     const bool alive = lucky && !faults.down && generation == generation_;
     if (!alive && (faults.down || rng_ == nullptr || rng_->below(2) == 0)) co_return down();
-    if (faults.full) co_return Error(Errc::exhausted, "the fake drive is full");
+    if (faults.full) co_return drive_full("the fake drive");
     if (faults.newer_ring) co_return Error(Errc::conflict, "the fake drive knows a newer ring");
     if (faults.discard) co_return Result<void>();
     corrupt_.erase(key);

@@ -18,6 +18,8 @@ const TITLES = {
   METADATA_COPY_SUSPENDED: ["A copy of the metadata is suspended", "一份元数据副本已暂停写入"],
   METADATA_DRIVE_FULL: ["A metadata drive is full", "元数据硬盘已满"],
   DRIVE_FULL: ["A drive is full", "硬盘已满"],
+  DOMAIN_FULL: ["A whole node, rack or zone is full", "整个节点、机架或可用区已满"],
+  DOMAIN_NEARLY_FULL: ["A whole node, rack or zone is nearly full", "整个节点、机架或可用区即将写满"],
   DOMAIN_DOWN: ["A whole zone or rack is down", "整个可用区或机架离线"],
   NODE_DOWN: ["A node is down", "节点离线"],
   NODE_SLOW: ["A node is slow", "节点响应缓慢"],
@@ -97,6 +99,7 @@ const REPLACE_CERTIFICATE = [
   "请更换证书及其私钥。如使用 ACME，请查明续期失败的原因。",
 ] as const;
 const ADD_SPACE = ["Add drives or nodes, or delete data.", "请添加硬盘或节点，或删除数据。"] as const;
+const ADD_SPACE_THERE = ["Add drives there, or delete data.", "请在该处添加硬盘，或删除数据。"] as const;
 
 const REMEDIES = {
   DATA_UNAVAILABLE: [
@@ -133,6 +136,8 @@ const REMEDIES = {
   METADATA_COPY_SUSPENDED: FREE_METADATA,
   METADATA_DRIVE_FULL: FREE_METADATA,
   DRIVE_FULL: ADD_SPACE,
+  DOMAIN_FULL: ADD_SPACE_THERE,
+  DOMAIN_NEARLY_FULL: ADD_SPACE_THERE,
   DOMAIN_DOWN: [
     "Check its power and network, and start its nodes. Only if it is permanently lost, add its replacement and give it up.",
     "请检查其供电和网络，并启动其中的节点。仅当它已永久丢失时，才在添加替代节点后放弃它。",
@@ -229,6 +234,8 @@ const PLACES: Partial<Record<Code, "nodes" | "jobs">> = {
   METADATA_TWO_MEMBERS: "nodes",
   METADATA_TOO_FEW_VOTERS: "nodes",
   DRIVE_FULL: "nodes",
+  DOMAIN_FULL: "nodes",
+  DOMAIN_NEARLY_FULL: "nodes",
   DOMAIN_DOWN: "nodes",
   NODE_DOWN: "nodes",
   NODE_SLOW: "nodes",

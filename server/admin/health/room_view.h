@@ -5,8 +5,10 @@
 
 namespace gabion::serve {
 
-// By the ring of ClusterView::stored. `space` is DriveView::available for what still fits, or DriveView::capacity.
-std::uint64_t room_for(const ClusterView& view, erasure::Profile code, std::uint64_t DriveView::* space);
+// By the ring of ClusterView::stored. `space` is DriveView::available for what still fits, or DriveView::capacity. The default
+// `rule` is the cluster's.
+std::uint64_t room_for(const ClusterView& view, erasure::Profile code, std::uint64_t DriveView::* space,
+                       std::optional<ring::Height> rule = {});
 // What keeps more than a tenth of the free space from being used, and what would help. Empty: nothing does.
 std::string room_limit(const ClusterView& view, erasure::Profile code);
 

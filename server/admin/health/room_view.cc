@@ -1,4 +1,4 @@
-#include "server/admin/cluster/room_view.h"
+#include "server/admin/health/room_view.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -64,7 +64,7 @@ std::string better_code(const StoredView& stored, erasure::Profile code, const s
   for (erasure::Profile other{code.data - 1, code.parity}; other.data > 0; --other.data) {
     const ring::Goals goals{stored.levels.rule, {{{other.data, other.total()}}}};
     const auto table = ring::build({}, current.drives(), other.total(), current.partition_bits(), goals);
-    const std::uint64_t fits = table ? ring::room(*table, {other.data, other.total()}, free).bytes : 0;
+    const std::uint64_t fits = table ? ring::room(*table, {other.data, other.total()}, free, stored.levels.rule).bytes : 0;
     if (fits <= bytes + bytes / 10) continue;
     bytes = fits;
     out = fmt::format("; a class with the code {} would have room for {}", erasure::to_string(other), format_size(fits));
@@ -74,16 +74,19 @@ std::string better_code(const StoredView& stored, erasure::Profile code, const s
 
 }  // namespace
 
-std::uint64_t room_for(const ClusterView& view, erasure::Profile code, std::uint64_t DriveView::* space) {
+std::uint64_t room_for(const ClusterView& view, erasure::Profile code, std::uint64_t DriveView::* space,
+                       std::optional<ring::Height> rule) {
   if (view.stored.rings.empty()) return 0;
-  return ring::room(view.stored.rings.front(), {code.data, code.total()}, space_by_drive(view, space)).bytes;
+  const ring::Ring& current = view.stored.rings.front();
+  return ring::room(current, {code.data, code.total()}, space_by_drive(view, space), rule.value_or(view.stored.levels.rule))
+      .bytes;
 }
 
 std::string room_limit(const ClusterView& view, erasure::Profile code) {
   if (view.stored.rings.empty() || code.total() == 0) return {};
   const ring::Ring& current = view.stored.rings.front();
   const std::vector<std::uint64_t> free = space_by_drive(view, &DriveView::available);
-  const ring::Room room = ring::room(current, {code.data, code.total()}, free);
+  const ring::Room room = ring::room(current, {code.data, code.total()}, free, view.stored.levels.rule);
   const std::uint64_t unused = sum_of_space(room.left);
   if (unused <= std::max(sum_of_space(free) / 10, kUnusedSpaceIgnored)) return {};
   return fmt::format(
