@@ -1,9 +1,12 @@
 #include "metadata/cluster/layout.h"
 
 #include <fmt/format.h>
+#include <utf8proc.h>
 
 #include <algorithm>
+#include <cstdlib>
 
+#include "common/typed.h"
 #include "metadata/cluster/jobs.h"
 #include "metadata/cluster/narrowing.h"
 #include "metadata/cluster/ring_change.h"
@@ -32,8 +35,37 @@ Result<DriveInfo*> need_drive(ClusterState& state, const DriveId& drive) {
   return found;
 }
 
+// A name that is not UTF-8 stays as it is.
+std::string caseless_domain(const std::string& name) {
+  utf8proc_uint8_t* const folded = utf8proc_NFKC_Casefold(reinterpret_cast<const utf8proc_uint8_t*>(name.c_str()));
+  std::string out = folded == nullptr ? name : reinterpret_cast<const char*>(folded);
+  std::free(folded);
+  return out;
+}
+
+// A new domain that differs from a sibling only in case is a typing error. Those that the cluster already has stay valid.
+Result<void> check_domain_case(const ClusterState& state, const NodeInfo& node) {
+  for (int level = 0; level < node.domain_size(); ++level) {
+    const std::string& name = node.domain(level);
+    bool exists = false;
+    const NodeInfo* similar = nullptr;
+    for (const NodeInfo& other : state.nodes()) {
+      if (other.domain_size() <= level) continue;
+      if (!std::equal(node.domain().begin(), node.domain().begin() + level, other.domain().begin())) continue;
+      exists |= other.domain(level) == name;
+      if (other.id() != node.id() && caseless_domain(other.domain(level)) == caseless_domain(name)) similar = &other;
+    }
+    if (exists || similar == nullptr) continue;
+    return Error(Errc::invalid, fmt::format("the failure domain '{0}' differs only in case from '{1}' of {2}: set cluster.domain "
+                                            "(--domain-path) to use '{1}', or another name",
+                                            printable(name), printable(similar->domain(level)), to_string(id_of(*similar))));
+  }
+  return {};
+}
+
 // A cluster gets more levels as its nodes restart with them, one at a time. They count once the last node has them.
 Result<void> check_domain(const ClusterState& state, const NodeInfo& node) {
+  TRY_OK(check_domain_case(state, node));
   const NodeInfo* const known = find_node(state, id_of(node));
   const bool deepens = known != nullptr && node.domain_size() > known->domain_size();
   const auto is_other = [&](const NodeInfo& other) { return other.id() != node.id(); };

@@ -174,7 +174,7 @@ LIBRARIES = {
     "pugixml": ["client/s3/answers.cc", "client/sync/remote", "gateway/aws", "gateway/s3", "gateway/webdav/xml.cc"],
     "CLI/": ["server/config", "tools", "client/sync/app"],
     "toml++": ["client/sync/app", "gateway/billing", "server/config", "tools"],
-    "utf8proc": ["metadata/state/name_matcher.cc"],
+    "utf8proc": ["metadata/state/name_matcher.cc", "metadata/cluster/layout.cc"],
     "sqlite3.h": ["client/sync/state"],
     "curl/": ["client/sync/remote", "common/curl/library.h"],
     "fuse3/": ["client/sync/mount/fuse_library.h"],

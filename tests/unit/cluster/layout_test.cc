@@ -227,6 +227,30 @@ TEST_CASE("drives and nodes that make no sense are refused") {
   check_refused(add_node(state, zoned, drive_infos(20, 1), {}), Errc::invalid, "same levels");
 }
 
+TEST_CASE("a new domain that differs from another only in case is refused, and those that exist stay") {
+  const auto in = [](NodeInfo node, std::initializer_list<const char*> path) {
+    node.clear_domain();
+    for (const char* name : path) node.add_domain(name);
+    return node;
+  };
+  ClusterState state = cluster_of(3, 2);
+  for (NodeInfo& node : *state.mutable_nodes()) node = in(node, {node.id() == 1 ? "zone-a" : "zone-c", "rack-1"});
+  const auto join = [&](std::initializer_list<const char*> path) { return add_node(state, in(node_info(), path), {}, {}); };
+  check_refused(join({"zone-C", "rack-1"}), Errc::invalid, "'zone-C' differs only in case from 'zone-c'");
+  check_refused(join({"zone-c", "Rack-1"}), Errc::invalid, "'Rack-1' differs only in case from 'rack-1'");
+  check_refused(describe_anew(state, in(state.nodes(2), {"ZONE-C", "rack-1"}), {}), Errc::invalid, "only in case");
+  CHECK(join({"zone-b", "Rack-1"}).has_value());
+  CHECK(describe_anew(state, in(state.nodes(0), {"Zone-A", "rack-1"}), {}).has_value());  // its only node renames it
+
+  state.mutable_nodes(2)->set_domain(0, "zone-C");
+  CHECK(describe_anew(state, state.nodes(2), {}).has_value());
+  CHECK(describe_anew(state, in(state.nodes(2), {"zone-C", "rack-2"}), {}).has_value());
+  CHECK(describe_anew(state, in(state.nodes(2), {"zone-c", "rack-1"}), {}).has_value());
+  CHECK(join({"zone-C", "rack-1"}).has_value());
+  state.mutable_nodes(0)->set_domain(0, "zürich");
+  check_refused(join({"ZÜRICH", "rack-1"}), Errc::invalid, "only in case");
+}
+
 TEST_CASE("a new ring takes over the job of the one before, and rings are dropped with the job that emptied them") {
   ClusterState state = cluster_of(3, 2);
   finish_jobs(state);
