@@ -133,6 +133,20 @@ task<std::vector<NodeId>> wait_for_heartbeats(Clock& clock, std::function<std::v
   co_return silent;
 }
 
+// A node that has just started sends heartbeats before it has measured its drives.
+task<void> wait_for_drive_sizes(Clock& clock, std::function<std::vector<NodeReport>()> reports) {
+  const auto is_unmeasured = [](const DriveReport& drive) { return drive.up && drive.capacity == 0; };
+  const auto is_awaited = [&](const NodeReport& node) {
+    return node.up && ((!node.heard && node.silent_for < kHeartbeatWait) || std::ranges::any_of(node.drives, is_unmeasured));
+  };
+  const TimePoint latest = clock.now() + kHeartbeatWait;
+  while (clock.now() < latest) {
+    const std::vector<NodeReport> now = reports();
+    if (!now.empty() && std::ranges::none_of(now, is_awaited)) break;
+    co_await clock.sleep(kHeartbeatPoll);
+  }
+}
+
 }  // namespace
 
 // --- Looking ---
@@ -396,7 +410,7 @@ task<Result<boost::json::object>> NodeClusterControl::ask_node(Context ctx, Node
 }
 
 task<Result<PlannedChange>> NodeClusterControl::planned(Context ctx, metadata::Metadata::VersionedClusterState current,
-                                                        Change change, Drive what) {
+                                                        Change change, Drive what, std::optional<ClusterView> present) {
   std::optional<metadata::DriveInfo> fresh;
   NodeId node = change.nodes.empty() ? NodeId{} : change.nodes.front();
   if (change.kind == ChangeKind::replace_drive) {
@@ -410,6 +424,7 @@ task<Result<PlannedChange>> NodeClusterControl::planned(Context ctx, metadata::M
     CO_TRY(fresh, co_await drive_of(ctx, node, change.path, what));
   }
   PlanFacts known = facts(current.state, current.version);
+  known.seen = std::move(present);
   if (change.kind == ChangeKind::remove_class) {
     CO_TRY(const auto all, co_await classes(ctx));
     for (const ClassView& view : all) {
@@ -434,13 +449,18 @@ task<Result<PlannedChange>> NodeClusterControl::planned(Context ctx, metadata::M
 }
 
 task<Result<Plan>> NodeClusterControl::plan(Context ctx, Change change) {
+  co_await wait_for_drive_sizes(*options_.clock, options_.reports);
+  // A change may be what ends the trouble that keeps health from answering.
+  std::optional<ClusterView> present;
+  if (auto seen = co_await view(ctx); seen && !seen->stored.rings.empty()) present = *std::move(seen);
   CO_TRY(auto current, co_await options_.metadata->cluster_state(ctx));
   // The new class depends on which drives work, and one that was added a moment ago has not been reported yet.
   if (change.kind == ChangeKind::add_drive && !facts(current.state, current.version).facts.unconfirmed.empty()) {
     co_await wait_for_heartbeats(*options_.clock, options_.reports);
     CO_TRY(current, co_await options_.metadata->cluster_state(ctx));
   }
-  CO_TRY(PlannedChange planned_change, co_await planned(ctx, std::move(current), std::move(change), Drive::look));
+  CO_TRY(PlannedChange planned_change,
+         co_await planned(ctx, std::move(current), std::move(change), Drive::look, std::move(present)));
   co_return std::move(planned_change.plan);
 }
 

@@ -113,7 +113,8 @@ class NodeClusterControl final : public ClusterControl {
   task<void> add_stored_codes(Context ctx, const metadata::ClusterState& state, PlanFacts& known);
   PlanFacts facts(const metadata::ClusterState& state, std::uint64_t version) const;
   // The change against this state, with the drive that it brings, which is only looked at or made as well.
-  task<Result<PlannedChange>> planned(Context ctx, metadata::Metadata::VersionedClusterState current, Change change, Drive what);
+  task<Result<PlannedChange>> planned(Context ctx, metadata::Metadata::VersionedClusterState current, Change change, Drive what,
+                                      std::optional<ClusterView> present = {});
   task<Result<metadata::DriveInfo>> drive_of(Context ctx, NodeId node, std::string path, Drive what);
 
   const ClusterControlOptions options_;

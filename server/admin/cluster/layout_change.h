@@ -34,6 +34,7 @@ struct PlanFacts {
   std::vector<std::uint32_t> unknown_groups;  // whose members nobody tells
   std::vector<std::string> classes_in_use;    // for remove_class
   std::vector<StoredData> stored;             // as far as the census knows
+  std::optional<ClusterView> seen;            // what health goes by, for the column of the present
 };
 
 struct PlannedChange {

@@ -11,6 +11,7 @@
 #include "ring/goals.h"
 #include "ring/room.h"
 #include "server/admin/health/redundancy.h"
+#include "server/admin/health/room_view.h"
 
 namespace gabion::serve {
 namespace {
@@ -53,14 +54,45 @@ void warn_of_spread(const Outlook& before, const Outlook& after, const PlanFacts
     if (is != best) {
       warnings.push_back(fmt::format("{}; spread well, it {}", effect, tolerance_text(best, levels)));
     } else if (!is.covers(was)) {
-      warnings.push_back(fmt::format("{}; now it {}", effect, tolerance_text(was, had)));
+      warnings.push_back(fmt::format("{}; in the present layout it {}", effect, tolerance_text(was, had)));
     }
   }
 }
 
+// The bytes of objects that fit.
+std::uint64_t room_of(const Outlook& outlook, erasure::Profile code, const PlanFacts& facts,
+                      const std::map<DriveId, std::uint64_t>& known, std::optional<ring::Height> rule) {
+  std::vector<std::uint64_t> capacities;
+  for (const ring::Drive& drive : outlook.ring.drives()) {
+    capacities.push_back(known.contains(drive.id) ? known.at(drive.id) : 0);
+    if (capacities.back() == 0 && drive.weight > 0) return facts.capacity_of(outlook.state) / code.total() * code.data;
+  }
+  return ring::room(outlook.ring, cluster::spread_of(code), capacities, rule).bytes;
+}
+
+// With the estimates of health for drives that do not report.
+std::map<DriveId, std::uint64_t> expected_capacities(const PlanFacts& facts) {
+  std::map<DriveId, std::uint64_t> out(facts.capacities.begin(), facts.capacities.end());
+  if (!facts.seen) return out;
+  const std::vector<std::uint64_t> estimates = space_by_drive(*facts.seen, &DriveView::capacity);
+  for (std::size_t i = 0; i < estimates.size(); ++i) {
+    std::uint64_t& capacity = out[facts.seen->stored.rings.front().drives()[i].id];
+    if (capacity == 0) capacity = estimates[i];
+  }
+  return out;
+}
+
+void describe_present(const ClusterView& seen, LayoutView& out) {
+  const erasure::Profile code{seen.data_shards, seen.parity_shards};
+  const Redundancy redundancy = redundancy_of(seen);
+  out.usable = room_for(seen, code, &DriveView::capacity);
+  out.code = erasure::to_string(code);
+  out.survives = redundancy.unknown.empty() ? failures_text(redundancy.overall(), seen.stored.levels) : "not known";
+}
+
 void describe_outlook(const Outlook& outlook, const PlanFacts& facts, LayoutView& out) {
   const erasure::Profile code = cluster::profile_of(outlook.state);
-  out.usable = fillable(outlook, code, facts) / code.total() * code.data;
+  out.usable = room_of(outlook, code, facts, expected_capacities(facts), cluster::rule_of(outlook.state));
   out.code = erasure::to_string(code);
   out.survives = failures_text(ring::weakest(outlook.data, outlook.metadata), cluster::levels_of(outlook.state));
 }
@@ -92,13 +124,8 @@ Result<Outlook> outlook_of(const metadata::ClusterState& state, const PlanFacts&
 }
 
 std::uint64_t fillable(const Outlook& outlook, erasure::Profile code, const PlanFacts& facts) {
-  const std::map<DriveId, std::uint64_t> known(facts.capacities.begin(), facts.capacities.end());
-  std::vector<std::uint64_t> capacities;
-  for (const ring::Drive& drive : outlook.ring.drives()) {
-    capacities.push_back(known.contains(drive.id) ? known.at(drive.id) : 0);
-    if (capacities.back() == 0 && drive.weight > 0) return facts.capacity_of(outlook.state);
-  }
-  return ring::room(outlook.ring, cluster::spread_of(code), capacities).bytes / code.data * code.total();
+  return room_of(outlook, code, facts, {facts.capacities.begin(), facts.capacities.end()}, std::nullopt) / code.data *
+         code.total();
 }
 
 void warn_of_outlook(const Outlook& before, const Outlook& after, const std::string& storage_class, const PlanFacts& facts,
@@ -124,11 +151,12 @@ void describe_outlooks(const Outlook& before, const Outlook& after, const PlanFa
   // The row `survives` shows only the weaker of the data and the metadata, and warn_of_spread() compares each code with itself.
   const auto explain = [&](std::string_view part, const ring::Tolerance& was, const ring::Tolerance& is) {
     if (is.covers(was) || plan.before.survives != plan.after.survives) return;
-    plan.warnings.push_back(
-        fmt::format("afterwards, {} {}; now it {}", part, tolerance_text(is, levels), tolerance_text(was, had)));
+    plan.warnings.push_back(fmt::format("afterwards, {} {}; in the present layout it {}", part, tolerance_text(is, levels),
+                                        tolerance_text(was, had)));
   };
   if (plan.before.code != plan.after.code) explain("STANDARD", standard(before), standard(after));
   explain("the metadata", before.metadata, after.metadata);
+  if (facts.seen) describe_present(*facts.seen, plan.before);
   if (levels.rule >= had.rule) return;
   plan.warnings.push_back(fmt::format("afterwards, the rule is to survive the loss of a {} instead of a {}",
                                       levels.noun(levels.rule), had.noun(had.rule)));

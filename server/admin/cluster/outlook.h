@@ -1,4 +1,4 @@
-// What a layout survives and holds once its jobs have ended, for the two columns of a plan. Pure.
+// What a layout survives and holds once its jobs have ended, for a plan. Its column of the present repeats health. Pure.
 #pragma once
 
 #include "server/admin/cluster/layout_change.h"

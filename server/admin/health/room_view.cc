@@ -19,27 +19,6 @@ namespace {
 constexpr std::size_t kLimitingDrivesNamed = 6;
 constexpr std::uint64_t kUnusedSpaceIgnored = 256 * MiB;  // the reserves of equal drives differ by less
 
-// Indexed like Ring::drives(). A drive that is down is expected back, as full as the others are.
-std::vector<std::uint64_t> space_by_drive(const ClusterView& view, std::uint64_t DriveView::* space) {
-  std::map<DriveId, std::uint64_t> known;
-  double bytes = 0, weight = 0;
-  for (const DriveView& drive : view.drives) {
-    if (drive.out || drive.draining || !drive.known() || (!drive.up && drive.*space == 0)) continue;
-    if (drive.metadata_only) continue;
-    known[drive.id] = drive.*space;
-    bytes += static_cast<double>(drive.*space);
-    weight += drive.weight;
-  }
-  std::vector<std::uint64_t> out;
-  for (const ring::Drive& drive : view.stored.rings.front().drives()) {
-    const auto found = known.find(drive.id);
-    out.push_back(found != known.end() ? found->second
-                  : weight > 0         ? static_cast<std::uint64_t>(bytes * drive.weight / weight)
-                                       : 0);
-  }
-  return out;
-}
-
 std::uint64_t sum_of_space(const std::vector<std::uint64_t>& space) {
   return std::accumulate(space.begin(), space.end(), std::uint64_t{0});
 }
@@ -73,6 +52,26 @@ std::string better_code(const StoredView& stored, erasure::Profile code, const s
 }
 
 }  // namespace
+
+std::vector<std::uint64_t> space_by_drive(const ClusterView& view, std::uint64_t DriveView::* space) {
+  std::map<DriveId, std::uint64_t> known;
+  double bytes = 0, weight = 0;
+  for (const DriveView& drive : view.drives) {
+    if (drive.out || drive.draining || !drive.known() || (!drive.up && drive.*space == 0)) continue;
+    if (drive.metadata_only) continue;
+    known[drive.id] = drive.*space;
+    bytes += static_cast<double>(drive.*space);
+    weight += drive.weight;
+  }
+  std::vector<std::uint64_t> out;
+  for (const ring::Drive& drive : view.stored.rings.front().drives()) {
+    const auto found = known.find(drive.id);
+    out.push_back(found != known.end() ? found->second
+                  : weight > 0         ? static_cast<std::uint64_t>(bytes * drive.weight / weight)
+                                       : 0);
+  }
+  return out;
+}
 
 std::uint64_t room_for(const ClusterView& view, erasure::Profile code, std::uint64_t DriveView::* space,
                        std::optional<ring::Height> rule) {

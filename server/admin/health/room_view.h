@@ -5,6 +5,8 @@
 
 namespace gabion::serve {
 
+// Indexed like Ring::drives(). A drive that is down is expected back, as full as the others are.
+std::vector<std::uint64_t> space_by_drive(const ClusterView& view, std::uint64_t DriveView::* space);
 // By the ring of ClusterView::stored. `space` is DriveView::available for what still fits, or DriveView::capacity. The default
 // `rule` is the cluster's.
 std::uint64_t room_for(const ClusterView& view, erasure::Profile code, std::uint64_t DriveView::* space,

@@ -51,8 +51,15 @@ def refuses_misread_requests(server):
     check("scrub" not in [job["type"] for job in admin_json(server, "job", "ls")["items"]], "a dry run started a scrub")
 
 
+def plans_at_first_start(server):
+    now = admin_json(server, "ring", "rebalance", "--dry-run")["before"]
+    space = server.cluster_status()["capacity"]
+    check_equal((now["capacityBytes"], now["usableBytes"]), (space["rawBytes"], space["usableBytes"]), "the space in the plan")
+
+
 def main(directory):
     with Server(directory / "server") as server:
+        plans_at_first_start(server)
         s3 = server.s3()
         check(s3.create_bucket("photos").ok and s3.put("photos", "cat", b"meow").ok, "cannot store an object")
         refuses_misread_requests(server)

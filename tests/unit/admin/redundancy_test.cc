@@ -6,6 +6,7 @@
 
 #include "control_rig.h"
 #include "maintenance/health/health_records.h"
+#include "server/admin/cluster/admin_json.h"
 #include "server/admin/cluster/lost_json.h"
 #include "server/admin/health/cluster_health.h"
 
@@ -201,6 +202,27 @@ TEST_CASE("a deep scrub is shown as one") {
   RedundancyRig rig;
   REQUIRE(run(rig.control.start_deep_scrub({})));
   CHECK(rig.view().jobs.back().deep);
+}
+
+TEST_CASE("a plan shows the present as status does, also while a node is down") {
+  RedundancyRig rig;
+  rig.put({4, 2});
+  serve::RaftGroupView& group = rig.reports[0].groups.emplace_back();
+  group.leader = NodeId{1};
+  group.term = 1;
+  for (std::uint32_t n = 1; n <= 3; ++n) {
+    group.members.push_back({NodeId{n}, serve::RaftRole::voter, 1});
+    rig.reports[n - 1].metadata_copies = 2;
+  }
+  rig.reports[5].up = false;
+  rig.reports[5].drives.clear();
+  const serve::Plan plan = rig.plan({.kind = ChangeKind::rebalance}).value();
+  const serve::ClusterView seen = rig.view();
+  CHECK(serve::redundancy_text(seen, serve::redundancy_of(seen)) == "every object survives 1 node or 1 drive");
+  CHECK(plan.before.survives == "1 node or 1 drive");
+  CHECK(plan.after.survives == "1 node or 2 drives");
+  CHECK(plan.before.usable == serve::cluster_json(seen).at("capacity").at("usableBytes").to_number<std::uint64_t>());
+  CHECK(plan.after.usable == plan.before.usable);
 }
 
 }  // namespace gabion::test

@@ -68,7 +68,7 @@ TEST_CASE("voters: a drain that costs one needs an override, unless a node that 
   REQUIRE(allowed->warnings.size() == 2);
   CHECK(allowed->warnings[0].starts_with("the metadata would go from 3 voters to 2"));
   const std::string spread =
-      "afterwards, data with the code 4+2 survives 1 node or 2 drives; now it survives 2 nodes or 2 drives";
+      "afterwards, data with the code 4+2 survives 1 node or 2 drives; in the present layout it survives 2 nodes or 2 drives";
   CHECK(allowed->warnings[1] == spread);
   drain.allow_fewer_voters = false;
   CHECK(rig.apply(drain, allowed->id).error().code == Errc::denied);
