@@ -74,7 +74,7 @@ task<Result<std::uint64_t>> Collector::run_once(Context ctx) {
     tracked = co_await begin_tracking(ctx, core_.deps.metadata, table_);
   }
   co_await drop_slices(ctx);
-  // The journals are trimmed even while collection fails, as it does while any node is down.
+  // The journals are trimmed even while collection fails, as it does just after a node has gone down.
   const auto erased = co_await collect_groups(ctx);
   const TimePoint until = core_.deps.clock.now() + kCleanUpTime;
   co_await failures_.for_each(own_groups(), [&](metadata::GroupId group) { return clean_up(ctx, group, until); });

@@ -28,6 +28,8 @@ constexpr Duration kSharedGraceMin = metadata::kLoanAge / 2;
 constexpr Duration kGraceWhenFull = std::chrono::seconds(10);
 // While a drive is down, entries that were tried before cannot be finished, and are tried again only this often.
 constexpr Duration kBlockedRetry = std::chrono::minutes(30);
+// Instead of that, if some were confirmed and then not erased from the drives that are up.
+constexpr Duration kHeldRetry = std::chrono::minutes(1);
 
 struct QueueEntry : GcCandidate {
   ManifestId pinned_as = 0;
@@ -92,6 +94,7 @@ struct Collector::Pass {
   Duration grace{}, shared_grace{};
   bool skip_tried = false;  // entries that an earlier pass confirmed
   bool has_released = false, waits_for_older = false;
+  bool has_held = false;  // confirmed entries wait for a reader or another group
   std::uint64_t erased = 0;
   std::int64_t lag_seconds = 0;
 };
@@ -101,7 +104,14 @@ task<Result<std::uint64_t>> Collector::collect_groups(Context ctx) {
   for (unsigned i = 0; i < kPassesMax; ++i) {
     Pass pass;
     pass.groups = own_groups();
-    CO_CHECK(co_await run_pass(ctx, pass));
+    const auto view = core_.deps.placement.view();
+    const bool lacks_drives = options_.tier == 0 && view->up_count() < view->drives.size();
+    pass.skip_tried = lacks_drives && core_.deps.clock.now() < retry_blocked_at_;
+    const auto passed = co_await run_pass(ctx, pass);
+    const TimePoint now = core_.deps.clock.now();
+    if (!pass.skip_tried) retry_blocked_at_ = lacks_drives && passed ? now + kBlockedRetry : now;
+    if (!passed || pass.has_held || !failures_.first()) retry_blocked_at_ = std::min(retry_blocked_at_, now + kHeldRetry);
+    CO_CHECK(passed);
     erased += pass.erased;
     if (!pass.has_released || !pass.waits_for_older) break;
   }
@@ -110,9 +120,6 @@ task<Result<std::uint64_t>> Collector::collect_groups(Context ctx) {
 }
 
 task<Result<void>> Collector::run_pass(Context ctx, Pass& pass) {
-  const auto view = core_.deps.placement.view();
-  const TimePoint began = core_.deps.clock.now();
-  pass.skip_tried = options_.tier == 0 && view->up_count() < view->drives.size() && began < retry_blocked_at_;
   Round ready;
   while (!stopping() && !own_groups().empty()) {
     Round next;
@@ -128,7 +135,6 @@ task<Result<void>> Collector::run_pass(Context ctx, Pass& pass) {
     if (!ready.batches.empty() || !next.batches.empty()) co_await follow_backlog(ctx, pass.erased - erased_before);
     ready = std::move(next);
   }
-  if (!pass.skip_tried) retry_blocked_at_ = core_.deps.clock.now() + kBlockedRetry;
   lag_seconds_.set(pass.lag_seconds);
   co_return Result<void>();
 }
@@ -257,11 +263,13 @@ void Collector::decide(Pass& pass, Batch& batch, const std::vector<ManifestId>& 
     if (entry.verdict == GcVerdict::release) batch.living.push_back(entry);
     if (entry.verdict == GcVerdict::older_first) pass.waits_for_older = true;
     if (entry.verdict == GcVerdict::undecided) postponed_.add();
+    pass.has_held |= entry.verdict == GcVerdict::undecided || entry.verdict == GcVerdict::older_first;
     if (entry.verdict != GcVerdict::erase) continue;
     // Readers of blocks that were replaced have pinned the manifest that had them.
     const bool read = pinned(entry.contents) || (entry.pinned_as != 0 && pinned(entry.pinned_as));
     if (read && !planted(Bug::collect_pinned)) {
       postponed_.add();
+      pass.has_held = true;
     } else if (entry.malformed) {
       LOG(error, "gc", "skipping a malformed garbage collection entry", field("manifest", entry.contents));
     } else {

@@ -12,6 +12,8 @@ namespace {
 // Heartbeats arrive one by one, so a part of the reports may suggest another fault than all of them.
 constexpr Duration kFaultConfirmation = std::chrono::seconds(2);
 constexpr int kRelaysMin = 3;
+// A node that has been silent for this long may lose its reads of deleted objects. A zone can be off for days.
+constexpr Duration kSilentReadersWait = std::chrono::seconds(30);
 
 const GroupReport* root_group_in(const Heartbeat& heartbeat) {
   const auto found = std::ranges::find(heartbeat.groups(), kRootGroup, &GroupReport::group);
@@ -381,7 +383,7 @@ std::optional<std::vector<std::uint64_t>> Registry::pinned_since(std::uint64_t b
   if (version_ == 0) return std::nullopt;
   std::vector<std::uint64_t> out;
   for (const auto& [node, known] : known_) {
-    if (!known.reads || (known.out && !up(node))) continue;
+    if (!known.reads || (!up(node) && (known.out || silence(node) >= kSilentReadersWait))) continue;
     const auto heard = heard_.find(node);
     if (heard == heard_.end()) return std::nullopt;
     const Heartbeat& last = heard->second.last;

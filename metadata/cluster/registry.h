@@ -69,7 +69,7 @@ class Registry {
   // A number that comes back with what nodes tell after now.
   std::uint64_t next_beat();
   // What all nodes that read blocks have pinned, when all have told since that beat; else nullopt. One that was given up counts
-  // while it speaks. Ascending.
+  // while it speaks, and any other until it has been silent for half a minute. Ascending.
   std::optional<std::vector<std::uint64_t>> pinned_since(std::uint64_t beat) const;
 
  private:

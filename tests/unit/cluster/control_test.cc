@@ -368,10 +368,12 @@ TEST_CASE("what readers of all nodes use is told after it was asked for") {
   const auto pinned = world.sim.run(world.controller().pinned({}));
   REQUIRE(pinned.has_value());
   CHECK(*pinned == std::vector<ManifestId>{7, 8, 9});
-  // One that is down and not given up may still have readers.
+  // One that has just fallen silent may still have readers.
   world.stop(world.node(3));
   world.pass(seconds(10));
   CHECK(world.sim.run(world.controller().pinned({})).error().code == Errc::unavailable);
+  world.pass(seconds(15));
+  CHECK(world.sim.run(world.controller().pinned({})).value() == std::vector<ManifestId>{7, 9});
   // What was told to a leader before does not count.
   world.lead(NodeId{2});
   CHECK(world.sim.run(world.node(1).controller->pinned({})).error().code == Errc::unavailable);

@@ -77,6 +77,29 @@ TEST_CASE("while a drive that may hold a shard is down the entry stays, and noth
   CHECK(w.shards_stored() == 0);
 }
 
+TEST_CASE("while a drive is down, an entry that had to wait is soon erased from the other drives") {
+  DataWorld w(DataWorldOptions{});
+  Result<std::vector<metadata::ManifestId>> readers = std::vector<metadata::ManifestId>();
+  Collector::CollectorOptions options;
+  options.grace = {};
+  options.pinned_elsewhere = [&](Context) -> task<Result<std::vector<metadata::ManifestId>>> { co_return readers; };
+  Collector collector(w.store, options);
+  const auto id = w.put("key", random_text(w.world.rng(), 700'000));
+  w.drives[4]->faults.down = true;
+  w.world.run(w.placement.refresh(Context()));
+  CHECK(w.world.run(collector.run_once(Context())).value() == 0);
+  w.metadata.remove("key");
+  SECTION("for a silent node") { readers = Error(Errc::unavailable, "not all nodes have reported"); }
+  SECTION("for a reader") { readers->push_back(id); }
+  (void)w.world.run(collector.run_once(Context()));
+  CHECK(w.shards_stored() == 6);
+  readers = std::vector<metadata::ManifestId>();
+  w.world.run_for(std::chrono::minutes(1));
+  CHECK(w.world.run(collector.run_once(Context())).value() == 0);
+  CHECK(w.shards_stored() == 1);
+  CHECK(w.metadata.doomed_entries().size() == 1);
+}
+
 TEST_CASE("copies on other drives are erased too") {
   DataWorldOptions options;
   options.drives = 9;
