@@ -13,6 +13,8 @@ constexpr std::size_t kMoveRecords = 1024;
 constexpr std::uint64_t kPunchesInARow = 64;
 constexpr std::uint64_t kActiveGarbageMin = 1 * MiB;  // less is not worth a new segment
 constexpr double kLeastGarbageShare = 0.01;
+// Of garbage that is due or was erased, where erasing frees nothing: on btrfs, zeros even take new space.
+constexpr double kOldGarbageShare = 0.05;
 // How much more garbage makes a second look worth the reading.
 constexpr std::uint64_t kLookAgainShare = 16;
 // Of the time in which garbage is to be erased, what it may take to do that: very many segments may be due at once.
@@ -26,6 +28,12 @@ bool Compactor::is_due(const SegmentStats& stats) const {
   const Duration wait = options_.erase_within - options_.erase_within / kErasingShare;
   return stats.garbage_since != 0 &&
          clock_.wall() >= stats.garbage_since + static_cast<WallMicros>(wait / std::chrono::microseconds(1));
+}
+
+double Compactor::threshold(const SegmentStats& stats) const {
+  if (!stats.has_removals()) return usual_share_;
+  const bool is_old = stats.garbage_since == 0 || is_due(stats);
+  return stats.holes_take_space && is_old ? std::min(share_, kOldGarbageShare) : share_;
 }
 
 void Compactor::choose_shares(bool all) {
@@ -86,7 +94,7 @@ std::vector<SegmentNumber> Compactor::with_filled_holes() {
   for (const auto& [number, stats] : table_.snapshot()) {
     if (stats.holes.empty()) continue;
     const auto file = disk_.open(segment_path(number), OpenMode::read);
-    if (file && (*file)->allocated() > stats.occupied() + stats.holes.bytes() / 2) found.push_back(number);
+    if (file && (*file)->allocated() + stats.holes.bytes() / 2 > stats.bytes) found.push_back(number);
   }
   return found;
 }
@@ -172,7 +180,7 @@ task<Result<bool>> Compactor::compact(SegmentNumber number) {
   // The index counts the live shards, so a segment that has neither those nor tombstones is removed without being read.
   const SegmentStats stats = table_.get(number);
   std::uint64_t kept = stats.live_bytes;
-  const std::uint64_t taken = size - std::min(size, stats.holes.bytes());
+  const std::uint64_t taken = size - std::min(size, stats.freed_bytes());
   const auto is_enough = [&] {
     return static_cast<double>(taken - std::min(taken, kept)) >= threshold(stats) * static_cast<double>(taken);
   };

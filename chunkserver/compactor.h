@@ -3,7 +3,7 @@
 // Worth keeping is a put that the index points to, and a tombstone while another segment may still hold what it removed. A
 // segment is removed only when the index points to nothing in it any more; one that cannot be read, or whose live records cannot
 // be found, is left alone. The active segment is ended early when it has enough garbage, and is then treated like any other.
-// Dead records that own their pages become holes first, so that nothing is copied because of them.
+// Dead records that own their pages become holes first, so that nothing is copied because of them, unless the holes take space.
 //
 // run_once() blocks and must run on the readers' executor, one call at a time. What is referred to must outlive it.
 #pragma once
@@ -43,7 +43,7 @@ class Compactor {
   // Its oldest garbage is to be erased now.
   bool is_due(const SegmentStats& stats) const;
   bool is_active_segment_worth_ending(bool all);
-  double threshold(const SegmentStats& stats) const { return stats.has_removals() ? share_ : usual_share_; }
+  double threshold(const SegmentStats& stats) const;
   void choose_shares(bool all);
   Result<bool> worth_keeping(SegmentNumber number, const ScannedRecord& record);
   task<void> wait_for_pace();

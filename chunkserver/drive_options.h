@@ -41,6 +41,8 @@ struct DriveOptions {
   bool orders_reads = false;
   // Shards of at least this size are freed by punching holes. Smaller holes would fragment the file system.
   std::size_t hole_bytes = 512 * KiB;
+  // The file system frees an extent only when all of it is unused, as btrfs does. Holes then count as garbage.
+  bool frees_whole_extents = false;
   // Operations that may wait for the writer; more are turned away with `exhausted`.
   std::size_t queue_operations = 16384;
   // Space kept for removes and compaction: the larger of a share of the drive and a number of segments.

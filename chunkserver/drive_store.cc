@@ -74,7 +74,7 @@ DriveStore::DriveStore(const DriveOptions& options, const Identity& identity, st
                        ShardIndex& index, Executor writer, Executor readers, Clock& clock, DriveMetrics& metrics)
     : options_(options), identity_(identity), disk_(disk), index_(index), readers_(std::move(readers)), clock_(clock),
       metrics_(metrics), own_calls_(clock), calls_(options_.calls != nullptr ? *options_.calls : own_calls_),
-      condition_(metrics), files_(disk, options_.open_segments),
+      condition_(metrics), table_(options_.frees_whole_extents), files_(disk, options_.open_segments),
       writer_(options_, segment_bytes, identity_.drive, disk, index, table_, files_, condition_, std::move(writer), calls_,
               clock, metrics),
       compactor_(options_, identity_.drive, disk, index, table_, files_, writer_, clock, metrics) {}

@@ -468,7 +468,7 @@ Result<void> DriveWriter::punch_now(SegmentNumber segment) {
       if (const auto synced = punched[number]->sync(); !synced) return synced.error().as(Errc::unavailable);
       metrics_.punched_bytes.add(stats.dead.bytes());
       stats.holes.add(stats.dead);
-      if (stats.unerased.empty()) stats.garbage_since = 0;
+      if (stats.unerased.empty() && !stats.holes_take_space) stats.garbage_since = 0;
     } else if (stats.garbage_since != 0) {
       stats.unerased.add(kWholeSegment.from, kWholeSegment.to);
     } else {

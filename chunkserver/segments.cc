@@ -43,6 +43,7 @@ void SegmentTable::update(const std::map<SegmentNumber, std::optional<SegmentSta
     with_dead_pages_.erase(number);
     if (stats) {
       known = *stats;
+      known.holes_take_space = holes_take_space_;
       if (!known.dead.empty()) with_dead_pages_.insert(number);
       add(total_, known);
       garbage_bytes_ += removed_bytes(known);
@@ -60,7 +61,8 @@ void SegmentTable::replace(std::map<SegmentNumber, SegmentStats> segments) {
   garbage_bytes_ = 0;
   garbage_.clear();
   with_dead_pages_.clear();
-  for (const auto& [number, stats] : segments_) {
+  for (auto& [number, stats] : segments_) {
+    stats.holes_take_space = holes_take_space_;
     add(total_, stats);
     if (!stats.dead.empty()) with_dead_pages_.insert(number);
     garbage_bytes_ += removed_bytes(stats);

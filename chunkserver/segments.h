@@ -20,18 +20,20 @@ namespace gabion::chunkserver {
 // Every segment that holds records is in the table. Only the writer of the drive changes it.
 class SegmentTable {
  public:
+  explicit SegmentTable(bool holes_take_space = false) : holes_take_space_(holes_take_space) {}
   SegmentStats get(SegmentNumber number) const;  // zeros for one that does not exist
   void update(const std::map<SegmentNumber, std::optional<SegmentStats>>& changes);
   void replace(std::map<SegmentNumber, SegmentStats> segments);
   std::map<SegmentNumber, SegmentStats> snapshot() const;
   std::map<SegmentNumber, SegmentStats> page(SegmentNumber after, std::size_t limit) const;
   std::optional<SegmentNumber> with_dead_pages() const;
-  SegmentStats total() const;  // with the oldest garbage of all, and bytes without holes
+  SegmentStats total() const;  // with the oldest garbage of all, and the bytes that are occupied
   std::uint64_t garbage_bytes() const;  // of the segments from which something was removed
   // Whether a segment other than `except` exists with a number from `first` to `last`.
   bool any_between(SegmentNumber first, SegmentNumber last, SegmentNumber except) const;
 
  private:
+  const bool holes_take_space_;
   mutable std::mutex mutex_;
   std::map<SegmentNumber, SegmentStats> segments_;
   SegmentStats total_;

@@ -51,9 +51,11 @@ struct SegmentStats {
   // Runs of records that include all garbage that is neither erased nor in `dead`. An index may widen them to the whole segment.
   Extents unerased = {};
   bool has_erased = false;  // garbage that is zeros now, and still takes space
+  bool holes_take_space = false;  // set by SegmentTable and never stored, as a drive can move to another file system
 
-  bool has_removals() const { return garbage_since != 0 || has_erased; }
-  std::uint64_t occupied() const { return bytes - std::min(bytes, holes.bytes()); }
+  bool has_removals() const { return garbage_since != 0 || has_erased || (holes_take_space && !holes.empty()); }
+  std::uint64_t freed_bytes() const { return holes_take_space ? 0 : holes.bytes(); }
+  std::uint64_t occupied() const { return bytes - std::min(bytes, freed_bytes()); }
   std::uint64_t garbage_at_most() const { return std::max(occupied(), live_bytes) - live_bytes; }
 
   friend bool operator==(const SegmentStats&, const SegmentStats&) = default;

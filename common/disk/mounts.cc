@@ -12,6 +12,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "common/disk/shortage.h"
 #include "common/text.h"
 
 namespace gabion {
@@ -44,6 +45,11 @@ MountedPath find_mount(const std::string& directory) {
     found.device = fields[2];
   }
   return found;
+}
+
+bool is_on_btrfs(const std::string& directory) {
+  struct statfs system{};
+  return retry_syscall([&] { return ::statfs(directory.c_str(), &system); }) == 0 && system.f_type == BTRFS_SUPER_MAGIC;
 }
 
 bool is_mount_point(const std::string& path) {

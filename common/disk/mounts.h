@@ -17,7 +17,8 @@ struct MountedPath {
 };
 
 MountedPath find_mount(const std::string& directory);
-bool is_mount_point(const std::string& path);  // false before Linux 5.8
+bool is_on_btrfs(const std::string& directory);  // it must exist
+bool is_mount_point(const std::string& path);    // false before Linux 5.8
 // Also through links, and through two mounts of one file system.
 bool is_stored_within(const std::string& path, const std::string& folder);
 

@@ -123,6 +123,7 @@ LocalDrives::Engine LocalDrives::open_engine(LocalDrive& drive) {
     return pace_->take(0, is_urgent ? Work::urgent : Work::routine);
   };
   options.name = metadata::cluster::drive_name(node_, drive.open.path);
+  options.frees_whole_extents = is_on_btrfs(drive.open.path);
   options.watched = &drive.files;
   options.calls = &drive.calls;
   options.open_segments = descriptor_budget(config_).open_segments;

@@ -1,6 +1,8 @@
 """A server stores objects of every size on the file systems that people use, and finds them after a crash."""
 
+import os
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 
 from blocklog import need_loop_devices
@@ -9,6 +11,7 @@ from load import KIB, MIB, check_sweep, perform, put_all
 from operator_cli import admin
 from outcome import check, leave_out, need, run_test, wait_until
 from scenario import BUCKET, filled
+from server import Server
 
 
 @contextmanager
@@ -78,6 +81,31 @@ def check_copy_gets_holes(directory, point):
         check_sweep(ledger, server.s3(), "on the copy")
 
 
+def check_deleting_frees_space(directory, point):
+    """Concurrent uploads share extents, of which btrfs frees no part. Its `st_blocks` falls nevertheless."""
+    server = Server(directory / f"freeing-{point.name}", drives=[point / "freeing"], arguments=["--gc-grace", "1"]).start()
+    check(server.s3().create_bucket(BUCKET).ok, "the bucket cannot be made")
+    photo, keys = os.urandom(MIB), [f"photo{number}" for number in range(96)]
+
+    def available():
+        subprocess.run(["sync", "--file-system", point], check=True)
+        space = os.statvfs(point)
+        return space.f_bavail * space.f_frsize
+
+    def is_freed():
+        admin(server, "gc", code=None)
+        admin(server, "compact", code=None)
+        return available() > before + 28 * MIB
+
+    with ThreadPoolExecutor(16) as pool:
+        check(all(pool.map(lambda key: server.s3().put(BUCKET, key, photo).ok, keys)), "an upload failed")
+    before = available()
+    check(all(server.s3().delete(BUCKET, key).ok for key in keys[::3]), "a deletion failed")
+    wait_until(is_freed, 90, f"most of the 32 MiB that were deleted are free on {point.name}", 0.5)
+    check(all(server.s3().get(BUCKET, key).body == photo for key in keys[1::3] + keys[2::3]), "an object has changed")
+    server.stop()
+
+
 def body(directory):
     need("mkfs.xfs", "mkfs.btrfs", "mergerfs", "mkfs.exfat", "mount.exfat-fuse")
     need_loop_devices()
@@ -89,6 +117,8 @@ def body(directory):
             check_sweep(ledger, server.s3(), f"on {kind}")
             names = {path.name for path in server.drives[0].rglob("*")}
             check("LOG" not in names, "RocksDB keeps a LOG file, and would abort if it could not write it")
+            if kind in ("ext4", "xfs", "btrfs"):
+                check_deleting_frees_space(directory, directory / kind)
             if kind == "xfs":
                 check_sealed_segment_size(server, ledger)
             if kind == "ext4":

@@ -9,15 +9,16 @@ namespace {
 
 constexpr std::size_t kHoleShard = 600'000;
 
-DriveOptions punching_options() {
+DriveOptions punching_options(bool frees_whole_extents) {
   DriveOptions options = small_options();
+  options.frees_whole_extents = frees_whole_extents;
   options.segment_bytes = 32 * MiB;
   return options;
 }
 
 // Eight large shards, each followed by a small one. Every second large one is removed.
 struct HoleWorld : World {
-  HoleWorld() : World(punching_options()) {
+  explicit HoleWorld(bool frees_whole_extents = false) : World(punching_options(frees_whole_extents)) {
     log::set_level(log::Level::error);
     for (std::uint64_t i = 0; i < 8; ++i) {
       REQUIRE(put(i, std::string(kHoleShard, i % 2 == 0 ? 'x' : 'y')).has_value());
@@ -30,6 +31,11 @@ struct HoleWorld : World {
   }
   bool has_removed_bytes() {
     return std::ranges::any_of(drive.copy(), [](const auto& file) { return file.second.find("xxxx") != std::string::npos; });
+  }
+  // A simulated disk does not give back the space of holes.
+  std::uint64_t used() {
+    const DiskSpace space = drive.disk.space().value();
+    return space.total_bytes - space.available_bytes;
   }
   std::size_t damaged_segments() {
     DriveCheck check = store().begin_check();
@@ -58,6 +64,35 @@ TEST_CASE("large shards are freed and erased without a copy, whatever becomes of
   CHECK_FALSE(w.has_removed_bytes());
   CHECK(w.store().recovered().damaged_bytes == 0);
   CHECK(w.damaged_segments() == 0);
+}
+
+TEST_CASE("where holes take space, a segment is rewritten, also if an earlier run has punched them") {
+  const bool is_punched_earlier = GENERATE(false, true);
+  HoleWorld w(!is_punched_earlier);
+  if (is_punched_earlier) {
+    w.compact_fully();
+    w.drive.options.frees_whole_extents = true;
+    w.reopen();
+  }
+  CHECK(w.status().garbage_bytes >= 4 * kHoleShard);
+  w.compact_fully();
+  CHECK(w.used() < 4 * kHoleShard + 100 * KiB);
+  CHECK(w.status().garbage_bytes == 0);
+  for (std::uint64_t i = 1; i < 8; i += 2) CHECK(w.read(i).value().text() == std::string(kHoleShard, 'y'));
+}
+
+TEST_CASE("where holes take space, a few of them count as garbage, and are freed when it is due") {
+  HoleWorld w(true);
+  w.compact_fully();
+  REQUIRE(w.remove(1).has_value());
+  const std::uint64_t copied = w.drive.metrics.compacted_bytes.value();
+  w.compact_fully();
+  CHECK(w.drive.metrics.compacted_bytes.value() == copied);
+  CHECK(w.status().garbage_bytes >= kHoleShard);
+  w.world.run(w.world.clock().sleep(w.drive.options.erase_within));
+  w.compact_fully();
+  CHECK(w.used() < 3 * kHoleShard + 100 * KiB);
+  CHECK(w.status().garbage_since == 0);
 }
 
 TEST_CASE("zeros in place of a live shard are damage, also next to a hole") {
