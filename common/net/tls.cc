@@ -41,12 +41,39 @@ std::string name_entry(const X509_NAME* name, int kind) {
                      static_cast<std::size_t>(ASN1_STRING_length(value)));
 }
 
+// Takes the records that OpenSSL would send to the socket.
+class RecordBuffer {
+ public:
+  RecordBuffer() { GABION_CHECK(memory_ != nullptr, "out of memory for a TLS connection"); }
+
+  template <class Write>
+  void capture(SSL* ssl, Write write) {
+    BIO* const socket = SSL_get_wbio(ssl);
+    BIO_up_ref(socket);
+    BIO_up_ref(memory_.get());
+    SSL_set0_wbio(ssl, memory_.get());
+    write();
+    SSL_set0_wbio(ssl, socket);
+  }
+
+  // Valid until more is written.
+  ByteView bytes() const {
+    char* data = nullptr;
+    const long size = BIO_get_mem_data(memory_.get(), &data);
+    return as_bytes(std::string_view(data, static_cast<std::size_t>(size)));
+  }
+
+ private:
+  const std::unique_ptr<BIO, decltype(&BIO_free)> memory_{BIO_new(BIO_s_mem()), BIO_free};
+};
+
 // OpenSSL works on the socket itself, and says when it wants to wait.
 class TlsStream final : public SocketStream {
  public:
   TlsStream(Executor executor, DeadlineSweeper& sweeper, std::shared_ptr<SSL_CTX> context,
-            SocketHandle socket, Side side)
+            SocketHandle socket, Side side, std::uint64_t records_per_key = kRecordsPerKey)
       : SocketStream(std::move(executor), sweeper, std::move(socket)),
+        records_per_key_(records_per_key),
         context_(std::move(context)),
         ssl_(SSL_new(context_.get()), SSL_free) {
     GABION_CHECK(ssl_ != nullptr, "out of memory for a TLS connection");
@@ -55,13 +82,17 @@ class TlsStream final : public SocketStream {
   }
   // Goes on with a connection that another stream gave away.
   TlsStream(Executor executor, DeadlineSweeper& sweeper, std::shared_ptr<SSL_CTX> context, SocketHandle socket,
-            std::shared_ptr<SSL> ssl)
-      : SocketStream(std::move(executor), sweeper, std::move(socket)), context_(std::move(context)), ssl_(std::move(ssl)) {}
+            std::shared_ptr<SSL> ssl, std::uint64_t records_per_key)
+      : SocketStream(std::move(executor), sweeper, std::move(socket)),
+        records_per_key_(records_per_key),
+        context_(std::move(context)),
+        ssl_(std::move(ssl)) {}
 
   TlsElsewhere give_away() {
     auto socket = std::make_shared<SocketHandle>(release_socket());
-    return [context = context_, socket, ssl = std::move(ssl_)](Executor executor, DeadlineSweeper& sweeper) {
-      return std::make_unique<TlsStream>(std::move(executor), sweeper, context, std::move(*socket), ssl);
+    return [context = context_, socket, ssl = std::move(ssl_), most = records_per_key_](Executor executor,
+                                                                                        DeadlineSweeper& sweeper) {
+      return std::make_unique<TlsStream>(std::move(executor), sweeper, context, std::move(*socket), ssl, most);
     };
   }
 
@@ -100,6 +131,7 @@ class TlsStream final : public SocketStream {
       ERR_clear_error();
       while ((result = SSL_read_ex(ssl_.get(), into.data() + total, into.size() - total, &n)) == 1) {
         total += n;
+        ++records_read_;
         if (total == into.size() || SSL_has_pending(ssl_.get()) == 0) co_return total;
       }
       if (total == 0) {
@@ -117,6 +149,7 @@ class TlsStream final : public SocketStream {
   task<Result<std::size_t>> read_preamble(MutableBytes into) override { return receive_plain(into); }
 
   task<Result<void>> write_all(std::span<const ByteView> pieces) override {
+    if (is_key_due()) CO_CHECK(co_await renew_keys());
     std::size_t total = 0;
     for (const ByteView piece : pieces) total += piece.size();
     if (total > 2 * kRecordBytes) co_return co_await write_batched(pieces);
@@ -143,10 +176,10 @@ class TlsStream final : public SocketStream {
   }
 
   task<Result<void>> write_bypassing(std::span<const ByteView> pieces) override {
+    if (is_key_due()) CO_CHECK(co_await renew_keys());
     CO_CHECK(usable());
-    const std::unique_ptr<BIO, decltype(&BIO_free)> records(BIO_new(BIO_s_mem()), BIO_free);
-    GABION_CHECK(records != nullptr, "out of memory for a TLS connection");
-    CO_TRY(const std::vector<ByteView> sent, encrypt_even_pieces(pieces, records.get()));
+    RecordBuffer records;
+    CO_TRY(const std::vector<ByteView> sent, encrypt_even_pieces(pieces, records));
     co_return co_await send_all(sent);
   }
 
@@ -224,29 +257,58 @@ class TlsStream final : public SocketStream {
   }
 
   // Returns the pieces, with each even one replaced by its TLS records, which are in the memory of `records`.
-  Result<std::vector<ByteView>> encrypt_even_pieces(std::span<const ByteView> pieces, BIO* records) {
-    BIO* const socket = SSL_get_wbio(ssl_.get());
-    BIO_up_ref(socket);
-    BIO_up_ref(records);
-    SSL_set0_wbio(ssl_.get(), records);
+  Result<std::vector<ByteView>> encrypt_even_pieces(std::span<const ByteView> pieces, RecordBuffer& records) {
     std::vector<std::size_t> ends;
-    for (std::size_t i = 0; i < pieces.size(); i += 2) {
-      std::size_t n = 0;
-      for (ByteView rest = pieces[i]; !rest.empty() && !failed_; rest = rest.subspan(n)) {
-        failed_ = SSL_write_ex(ssl_.get(), rest.data(), rest.size(), &n) != 1;
-        if (failed_) n = 0;
+    records.capture(ssl_.get(), [&] {
+      for (std::size_t i = 0; i < pieces.size(); i += 2) {
+        std::size_t n = 0;
+        for (ByteView rest = pieces[i]; !rest.empty() && !failed_; rest = rest.subspan(n)) {
+          failed_ = write_record(rest, n) != 1;
+          if (failed_) n = 0;
+        }
+        ends.push_back(records.bytes().size());
       }
-      ends.push_back(BIO_ctrl_pending(records));
-    }
-    SSL_set0_wbio(ssl_.get(), socket);
+    });
     if (failed_) return tls_error("TLS write");
-    char* memory = nullptr;
-    BIO_get_mem_data(records, &memory);
     std::vector<ByteView> out(pieces.begin(), pieces.end());
     for (std::size_t i = 0, begin = 0; i < ends.size(); begin = ends[i++]) {
-      out[2 * i] = as_bytes(std::string_view(memory + begin, ends[i] - begin));
+      out[2 * i] = records.bytes().subspan(begin, ends[i] - begin);
     }
     return out;
+  }
+
+  // With SSL_MODE_ENABLE_PARTIAL_WRITE, a call writes at most one record.
+  int write_record(ByteView piece, std::size_t& written) {
+    const int result = SSL_write_ex(ssl_.get(), piece.data(), piece.size(), &written);
+    if (result == 1) ++records_written_;
+    return result;
+  }
+
+  // Never that of another node, which renews its own. OpenSSL can answer the request during a read, and so in the middle of
+  // bytes that bypass TLS.
+  bool is_peer_key_due() const { return records_read_ >= records_per_key_ && !has_bypass(); }
+
+  bool is_key_due() const {
+    return (records_written_ >= records_per_key_ || is_peer_key_due()) && SSL_is_init_finished(ssl_.get()) &&
+           SSL_version(ssl_.get()) == TLS1_3_VERSION;
+  }
+
+  // Only between writes. The message goes through memory, because OpenSSL reads nothing while it waits to send one: two nodes
+  // with full sockets would wait for each other.
+  task<Result<void>> renew_keys() {
+    CO_CHECK(usable());
+    const bool asks_peer = is_peer_key_due();
+    RecordBuffer records;
+    ERR_clear_error();
+    records.capture(ssl_.get(), [&] {
+      failed_ = SSL_key_update(ssl_.get(), asks_peer ? SSL_KEY_UPDATE_REQUESTED : SSL_KEY_UPDATE_NOT_REQUESTED) != 1 ||
+                SSL_do_handshake(ssl_.get()) != 1;
+    });
+    if (failed_) co_return tls_error("TLS key update");
+    records_written_ = 0;
+    if (asks_peer) records_read_ = 0;
+    const ByteView message = records.bytes();
+    co_return co_await send_all(std::span(&message, 1));
   }
 
   // Between nodes, a short read asks for the next message, which has rarely arrived when the last one has been read.
@@ -260,7 +322,7 @@ class TlsStream final : public SocketStream {
       CO_CHECK(usable());
       std::size_t n = 0;
       ERR_clear_error();
-      const int result = SSL_write_ex(ssl_.get(), piece.data(), piece.size(), &n);
+      const int result = write_record(piece, n);
       if (result == 1) {
         piece = piece.subspan(n);
         continue;
@@ -324,6 +386,8 @@ class TlsStream final : public SocketStream {
     co_return Result<void>();
   }
 
+  const std::uint64_t records_per_key_;
+  std::uint64_t records_written_ = 0, records_read_ = 0;  // under the current keys; a record read in parts counts for each
   const std::shared_ptr<SSL_CTX> context_;
   std::shared_ptr<SSL> ssl_;
   bool failed_ = false;              // OpenSSL forbids any further call, SSL_shutdown too
@@ -342,20 +406,23 @@ Result<std::shared_ptr<SSL_CTX>> make_client_context() {
 }  // namespace
 
 std::unique_ptr<ByteStream> make_tls_stream(Executor executor, DeadlineSweeper& sweeper, ThreadTls& tls,
-                                            SocketHandle socket) {
-  return std::make_unique<TlsStream>(std::move(executor), sweeper, tls.current(), std::move(socket), Side::server);
+                                            SocketHandle socket, std::uint64_t records_per_key) {
+  return std::make_unique<TlsStream>(std::move(executor), sweeper, tls.current(), std::move(socket), Side::server,
+                                     records_per_key);
 }
 
 std::unique_ptr<ByteStream> make_mutual_tls_server(Executor executor, DeadlineSweeper& sweeper, ThreadMutualTls& tls,
-                                                   SocketHandle socket) {
-  auto stream = std::make_unique<TlsStream>(std::move(executor), sweeper, tls.server(), std::move(socket), Side::server);
+                                                   SocketHandle socket, std::uint64_t records_per_key) {
+  auto stream =
+      std::make_unique<TlsStream>(std::move(executor), sweeper, tls.server(), std::move(socket), Side::server, records_per_key);
   stream->enable_bypass();
   return stream;
 }
 
 std::unique_ptr<ByteStream> make_mutual_tls_client(Executor executor, DeadlineSweeper& sweeper, ThreadMutualTls& tls,
-                                                   SocketHandle socket) {
-  auto stream = std::make_unique<TlsStream>(std::move(executor), sweeper, tls.client(), std::move(socket), Side::client);
+                                                   SocketHandle socket, std::uint64_t records_per_key) {
+  auto stream =
+      std::make_unique<TlsStream>(std::move(executor), sweeper, tls.client(), std::move(socket), Side::client, records_per_key);
   stream->enable_bypass();
   return stream;
 }

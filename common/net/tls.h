@@ -18,16 +18,20 @@ namespace gabion::net {
 // The reason of a handshake that fails because the peer's certificate has expired, or is not valid yet.
 inline constexpr const char* kUntimelyCertificate = "untimely_certificate";
 
+// A TLS 1.3 key is renewed after this many records, at most 128 GiB. RFC 8446, section 5.5, allows 2^24.5 with AES-GCM, and
+// OpenSSL does not count them.
+inline constexpr std::uint64_t kRecordsPerKey = 1 << 23;
+
 // The server's side of TLS for any client. `executor` is that of the one thread which uses the stream and owns
 // `sweeper` and `tls`.
 std::unique_ptr<ByteStream> make_tls_stream(Executor executor, DeadlineSweeper& sweeper, ThreadTls& tls,
-                                            SocketHandle socket);
+                                            SocketHandle socket, std::uint64_t records_per_key = kRecordsPerKey);
 
 // The same between nodes, for the side that accepted the connection and the side that made it.
 std::unique_ptr<ByteStream> make_mutual_tls_server(Executor executor, DeadlineSweeper& sweeper, ThreadMutualTls& tls,
-                                                   SocketHandle socket);
+                                                   SocketHandle socket, std::uint64_t records_per_key = kRecordsPerKey);
 std::unique_ptr<ByteStream> make_mutual_tls_client(Executor executor, DeadlineSweeper& sweeper, ThreadMutualTls& tls,
-                                                   SocketHandle socket);
+                                                   SocketHandle socket, std::uint64_t records_per_key = kRecordsPerKey);
 
 // What a client of the web needs: trust in the authorities that the system trusts (SSL_CERT_FILE and SSL_CERT_DIR name others),
 // and in those of a PEM file and a PEM text. May be used by any thread.
