@@ -10,6 +10,7 @@
 
 #include "chunkserver/dense_lookup.h"
 #include "common/log.h"
+#include "common/rocks/defaults.h"
 #include "common/rocks/info_log.h"
 #include "common/rocks/pooled_env.h"
 #include "common/rocks/retrying_env.h"
@@ -162,7 +163,7 @@ rocksdb::ReadOptions index_scan_options() {
 std::string damage_mark(const std::string& path) { return path + ".damaged"; }
 
 rocksdb::BlockBasedTableOptions table_options(std::shared_ptr<rocksdb::Cache> cache) {
-  rocksdb::BlockBasedTableOptions table;
+  rocksdb::BlockBasedTableOptions table = default_table_options();
   table.block_cache = std::move(cache);
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
   table.cache_index_and_filter_blocks = true;
@@ -170,7 +171,6 @@ rocksdb::BlockBasedTableOptions table_options(std::shared_ptr<rocksdb::Cache> ca
   // A miss of the cache then reads one page, instead of the filter of a whole table.
   table.partition_filters = true;
   table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
-  table.format_version = 5;
   return table;
 }
 
@@ -185,7 +185,7 @@ RocksShared::RocksShared(const Limits& limits)
       env_(pooled_env(limits.descriptors)) {}
 
 rocksdb::Options RocksShared::options() const {
-  rocksdb::Options options;
+  rocksdb::Options options(default_db_options(), default_family_options());
   options.env = env_.get();
   options.create_if_missing = true;
   options.write_buffer_size = 2 * MiB;

@@ -17,6 +17,7 @@
 #include <span>
 
 #include "common/check.h"
+#include "common/rocks/defaults.h"
 #include "common/rocks/deferring_env.h"
 #include "common/rocks/info_log.h"
 #include "common/rocks/pooled_env.h"
@@ -128,7 +129,7 @@ class FlushListener final : public rocksdb::EventListener {
 
 // Indexes are not partitioned: RocksDB reads a partition from the drive even when it was told to use only the cache.
 rocksdb::ColumnFamilyOptions family_options(Table of, const RocksOptions& options) {
-  rocksdb::BlockBasedTableOptions table;
+  rocksdb::BlockBasedTableOptions table = default_table_options();
   table.block_cache = options.block_cache.cache();
   table.block_size = 8 * KiB;
   table.index_block_restart_interval = 16;  // makes indexes a third as large
@@ -136,9 +137,8 @@ rocksdb::ColumnFamilyOptions family_options(Table of, const RocksOptions& option
   if (of != Table::journal) table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
   table.cache_index_and_filter_blocks = true;  // so that the cache bounds all memory for reading
   table.pin_l0_filter_and_index_blocks_in_cache = true;
-  table.format_version = 5;
   table.checksum = rocksdb::kXXH3;
-  rocksdb::ColumnFamilyOptions family;
+  rocksdb::ColumnFamilyOptions family = default_family_options();
   family.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   family.write_buffer_size = std::min<std::size_t>(options.write_buffer_bytes / 2, options.table_bytes);
   family.max_write_buffer_number = 2;
@@ -150,12 +150,11 @@ rocksdb::ColumnFamilyOptions family_options(Table of, const RocksOptions& option
   family.compression = rocksdb::kNoCompression;  // most of it is ciphertext, digests and ids
   family.target_file_size_base = options.table_bytes;
   family.max_bytes_for_level_base = 4 * options.table_bytes;
-  family.level_compaction_dynamic_level_bytes = true;
   return family;
 }
 
 rocksdb::DBOptions db_options(const RocksOptions& options) {
-  rocksdb::DBOptions db;
+  rocksdb::DBOptions db = default_db_options();
   db.create_if_missing = true;
   db.create_missing_column_families = true;
   db.atomic_flush = true;

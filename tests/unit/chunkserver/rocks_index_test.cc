@@ -1,8 +1,10 @@
 #include "chunkserver/rocks_index.h"
 
+#include <rocksdb/db.h>
 #include <rocksdb/iostats_context.h>
 
 #include <catch2/catch_test_macros.hpp>
+#include <catch2/generators/catch_generators.hpp>
 #include <fstream>
 
 #include "tests/support/helpers/code_of.h"
@@ -65,6 +67,35 @@ void check_same(ShardIndex& a, ShardIndex& b) {
   CHECK(*a.find_many(keys) == *b.find_many(keys));
   std::ranges::sort(keys);
   CHECK(*a.find_many(keys) == *b.find_many(keys));
+}
+
+TEST_CASE("an index fills its last level first, and keeps its rows when levels of fixed size come before or after") {
+  const TempDir directory;
+  const RocksShared shared;
+  const auto open = [&](bool has_fixed_levels) {
+    rocksdb::Options options = shared.options();
+    if (has_fixed_levels) options.level_compaction_dynamic_level_bytes = false;
+    rocksdb::DB* db = nullptr;
+    REQUIRE(rocksdb::DB::Open(options, directory.path() + "/index", &db).ok());
+    return std::unique_ptr<rocksdb::DB>(db);
+  };
+  const auto put_and_compact = [](rocksdb::DB& db, const std::string& key, const std::string& value) {
+    REQUIRE(db.Put({}, key, value).ok());
+    REQUIRE(db.CompactRange({}, nullptr, nullptr).ok());
+  };
+  const bool begins_fixed = GENERATE(true, false);
+  put_and_compact(*open(begins_fixed), "kept", "first");
+  if (!begins_fixed) {
+    std::vector<rocksdb::LiveFileMetaData> tables;
+    open(false)->GetLiveFilesMetaData(&tables);
+    CHECK(tables.at(0).level == shared.options().num_levels - 1);
+  }
+  put_and_compact(*open(!begins_fixed), "changed", "second");
+  const auto db = open(begins_fixed);
+  put_and_compact(*db, "changed", "third");
+  std::string value;
+  CHECK((db->Get({}, "kept", &value).ok() && value == "first"));
+  CHECK((db->Get({}, "changed", &value).ok() && value == "third"));
 }
 
 TEST_CASE("many sorted keys are found whether they are dense, sparse or among tombstones") {
