@@ -27,7 +27,7 @@ bool is_anonymous_volume(const std::filesystem::path& source) {
 
 }  // namespace
 
-// The lines of mountinfo are "ID PARENT DEVICE SOURCE POINT ...".
+// The lines of mountinfo are "ID PARENT DEVICE SOURCE POINT ... - TYPE ORIGIN OPTIONS".
 MountedPath find_mount(const std::string& directory) {
   std::error_code failure;
   MountedPath found;
@@ -36,13 +36,16 @@ MountedPath find_mount(const std::string& directory) {
   std::size_t longest = 0;
   for (std::string line; std::getline(mounts, line);) {
     const auto fields = split(line, ' ');
-    if (fields.size() < 5) continue;
+    const auto separator = std::ranges::find(fields, "-");
+    if (separator - fields.begin() < 5 || fields.end() - separator < 3) continue;
     const std::string point = fields[4] == "/" ? "/" : std::string(fields[4]) + "/";
     if (point.size() < longest || !found.path.starts_with(point)) continue;
     longest = point.size();
     found.source = fields[3];
     found.point = point;
     found.device = fields[2];
+    found.type = separator[1];
+    found.origin = separator[2];
   }
   return found;
 }

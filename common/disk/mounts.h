@@ -14,6 +14,8 @@ struct MountedPath {
   std::string source;  // the directory that is mounted, as a path in its own file system; empty without /proc
   std::string point;   // where it is mounted
   std::string device;  // MAJOR:MINOR
+  std::string type;    // "ext4"
+  std::string origin;  // what was given to mount: "/dev/sda1", or a dataset of ZFS
 };
 
 MountedPath find_mount(const std::string& directory);

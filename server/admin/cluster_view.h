@@ -84,6 +84,7 @@ struct DriveView {
   unsigned percent_done = 0;                // of that rebuild, or else of the check of an incomplete drive
   bool awaited = false;                     // it is out only because its node is, and that node is awaited
   std::optional<Problem> stuck_drain = {};  // the drives that stay have no room for its copy of the metadata
+  bool holds_log = false;                   // it has a working copy of its node's metadata log
 };
 
 struct WorkerView {

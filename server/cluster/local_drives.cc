@@ -63,8 +63,10 @@ void LocalDrives::adopt(std::vector<OpenDrive> drives) {
 }
 
 void LocalDrives::log_shared_devices() const {
-  std::map<std::string, std::vector<std::string>> paths;  // by device
-  for (const auto& drive : drives_) paths[drive->open.location.device].push_back(drive->open.path);
+  std::map<std::string_view, std::vector<std::string>> paths;  // by device
+  for (const auto& drive : drives_) {
+    for (const std::string_view device : split_devices(drive->open.location.device)) paths[device].push_back(drive->open.path);
+  }
   for (const auto& [device, shared] : paths) {
     if (device.empty() || shared.size() < 2) continue;
     LOG(info, "serve", "notice: several drives are on one device and will fail together", field("device", device),

@@ -15,8 +15,8 @@ def survives(status):
 
 
 def summary(status):
-    """The safety line without the remark that the drives of a test share a device."""
-    return status["redundancy"]["summary"].partition(";")[0]
+    """The safety line as it would be if the drives of a test did not share one device."""
+    return status["redundancy"]["summary"].rpartition("; on separate devices, ")[2].replace("would survive", "survives")
 
 
 def unsettled(status, healthy):

@@ -111,6 +111,7 @@ std::string status_lines(const doc::ClusterStatus& status) {
     add("redundancy", redundancy.summary);
     add("survivesNodes", redundancy.survives_nodes);
     add("survivesDrives", redundancy.survives_drives);
+    if (redundancy.survives_devices) add("survivesDevices", *redundancy.survives_devices);
     add_all({{"underprotectedBytes", redundancy.underprotected_bytes}, {"lostObjects", redundancy.lost_objects}});
   }
   for (const doc::BackupSummary& backup : status.backups.value_or(std::vector<doc::BackupSummary>())) {

@@ -15,6 +15,7 @@
 #include "server/admin/json_texts.h"
 #include "server/admin/health/node_health.h"
 #include "server/admin/health/room_view.h"
+#include "server/admin/health/shared_devices.h"
 #include "server/admin/health/voters.h"
 
 namespace gabion::serve {
@@ -35,6 +36,7 @@ doc::Redundancy redundancy_json(const ClusterView& view) {
   out.known = redundancy.unknown.empty();
   out.readable = nothing_unreadable(redundancy);
   set_tolerance(out, redundancy.unknown.empty() ? redundancy.overall() : ring::Tolerance());
+  if (const auto devices = devices_survived(view)) out.survives_devices = std::min(*devices, out.survives_drives);
   out.lost_objects = are_objects_only_offline(view) ? 0 : view.stored.damaged_objects + view.stored.unavailable_objects;
   std::uint64_t underprotected = 0;
   for (std::size_t i = 0; i < redundancy.codings.size(); ++i) {

@@ -173,10 +173,11 @@ struct Redundancy {
   std::vector<StoredCoding> stored;
   std::optional<Rule> rule;
   std::optional<std::string> data, metadata;  // what each survives now
+  std::optional<int> survives_devices;        // only if drives share a physical device
 };
 BOOST_DESCRIBE_STRUCT(Redundancy, (),
                       (summary, known, readable, survives_nodes, survives_drives, lost_objects, underprotected_bytes, stored,
-                       rule, data, metadata))
+                       rule, data, metadata, survives_devices))
 
 struct Authority {
   Time expires;

@@ -227,6 +227,7 @@ DriveView drive_view(const ClusterState& state, const metadata::DriveInfo& info,
     out.full = drive.full && !out.metadata_only;  // the metadata reports that itself
     out.reclaimable = drive.reclaimable;
     out.metadata = drive.metadata;
+    out.holds_log = drive.holds_log.value_or(false);
     out.incomplete = drive.incomplete;
     out.rebuilding_index = report->up && drive.rebuilding_index;
     out.percent_done = drive.percent_done;

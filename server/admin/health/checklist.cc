@@ -16,7 +16,9 @@
 #include "metadata/level.h"
 #include "server/admin/health/node_health.h"
 #include "server/admin/health/redundancy.h"
+#include "server/admin/health/shared_devices.h"
 #include "server/admin/health/voters.h"
+#include "server/cluster/devices.h"
 
 namespace gabion::serve {
 namespace {
@@ -101,7 +103,7 @@ std::string check_master_key(const ClusterSurvey& survey, doc::Check& check) {
                   "copy the file to permanent storage or a named volume now, set GABION_MASTER_KEY_FILE, and restart the node");
     }
     const auto drive = std::ranges::find_if(survey.view.drives, [&](const DriveView& each) {
-      return !each.out && each.machine == node.setup->master_key_machine && each.device == node.setup->master_key_device;
+      return !each.out && each.machine == node.setup->master_key_machine && have_common_device(each.device, device);
     });
     if (drive == survey.view.drives.end()) continue;
     add_warning(
@@ -181,7 +183,7 @@ std::string check_web_address(const ClusterSurvey& survey, doc::Check& check) {
   return "every node has the web.url " + url;
 }
 
-// Logical volumes, arrays, loop devices and file systems without a block device may lie on any disks.
+// Loop devices, pools whose devices were not found, and file systems without a block device may lie on any disks.
 bool names_a_disk(std::string_view device) {
   constexpr std::array<std::string_view, 6> kPrefixes = {"sd", "hd", "vd", "xvd", "nvme", "mmcblk"};
   return std::ranges::any_of(kPrefixes, [device](std::string_view prefix) { return device.starts_with(prefix); });
@@ -205,7 +207,7 @@ std::string check_devices(const ClusterSurvey& survey, doc::Check& check) {
   }
   for (const auto& [machine, drives] : by_machine) {
     for (const DriveView* drive : drives) {
-      if (drives.size() > 1 && !names_a_disk(drive->device)) untraced.push_back(drive->name);
+      if (drives.size() > 1 && !std::ranges::all_of(split_devices(drive->device), names_a_disk)) untraced.push_back(drive->name);
     }
   }
   if (!unreported.empty()) {

@@ -66,8 +66,6 @@ void add_full_drives(const ClusterView& view, std::vector<Problem>& problems) {
   }
 }
 
-bool is_located(const DriveView& drive) { return !drive.out && !drive.machine.empty(); }
-
 }  // namespace
 
 void add_voter_and_space_problems(const ClusterView& view, std::vector<Problem>& problems) {
@@ -86,24 +84,6 @@ std::vector<TemporaryDrives> temporary_drives(const ClusterView& view) {
     if (!why.empty()) out.push_back({fmt::format("the data of {} is {}", fmt::join(drives, ", "), why), drives});
   }
   return out;
-}
-
-std::vector<SharedDevice> shared_devices(const ClusterView& view) {
-  std::map<std::pair<std::string, std::string>, std::vector<std::string>> names;  // by machine and device
-  for (const DriveView& drive : view.drives) {
-    if (is_located(drive)) names[{drive.machine, drive.device}].push_back(drive.name);
-  }
-  std::vector<SharedDevice> shared;
-  for (auto& [location, drives] : names) {
-    if (drives.size() > 1) shared.push_back({location.second, std::move(drives)});
-  }
-  return shared;
-}
-
-bool shares_device(const ClusterView& view, const DriveView& drive) {
-  return is_located(drive) && std::any_of(view.drives.begin(), view.drives.end(), [&](const DriveView& other) {
-           return other.id != drive.id && is_located(other) && other.device == drive.device && other.machine == drive.machine;
-         });
 }
 
 }  // namespace gabion::serve

@@ -10,19 +10,11 @@ namespace gabion::serve {
 
 void add_voter_and_space_problems(const ClusterView& view, std::vector<Problem>& problems);
 
-// Drives that are directories on one device, and fail together.
-struct SharedDevice {
-  std::string device;
-  std::vector<std::string> drives;  // their names; two or more
-};
-std::vector<SharedDevice> shared_devices(const ClusterView& view);
-
 // Drives in memory, or in a container's own file system.
 struct TemporaryDrives {
   std::string message;
   std::vector<std::string> drives;
 };
 std::vector<TemporaryDrives> temporary_drives(const ClusterView& view);
-bool shares_device(const ClusterView& view, const DriveView& drive);
 
 }  // namespace gabion::serve

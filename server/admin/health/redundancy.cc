@@ -8,7 +8,7 @@
 #include <numeric>
 
 #include "maintenance/blocks/coding.h"
-#include "server/admin/health/node_health.h"
+#include "server/admin/health/shared_devices.h"
 
 namespace gabion::serve {
 namespace {
@@ -98,17 +98,11 @@ Redundancy data_redundancy(const ClusterView& view, std::span<const NodeId> also
 
 // A voter fails with the last drive that holds a copy of its log.
 ring::Tolerance quorum_tolerance(const ClusterView& view, const RaftGroupView& group) {
-  int voters = 0;
-  std::vector<NodeId> working;
+  const auto voters = static_cast<int>(std::ranges::count(group.members, RaftRole::voter, &RaftMemberView::role));
+  const std::vector<NodeId> working = working_voters(view, group);
   std::vector<int> copies;  // of those
-  for (const RaftMemberView& member : group.members) {
-    if (member.role != RaftRole::voter) continue;
-    ++voters;
-    const auto node = std::find_if(view.nodes.begin(), view.nodes.end(), [&](const NodeView& n) { return n.id == member.node; });
-    if (node != view.nodes.end() && node->up && !node->lacks_sound_copy && member.matched != 0) {
-      working.push_back(member.node);
-      copies.push_back(std::max(1, static_cast<int>(node->metadata_copies)));
-    }
+  for (const NodeId node : working) {
+    copies.push_back(std::max(1, static_cast<int>(std::ranges::find(view.nodes, node, &NodeView::id)->metadata_copies)));
   }
   if (group.lost) return {-1, -1};
   const int spare = static_cast<int>(copies.size()) - (voters / 2 + 1);
@@ -121,6 +115,24 @@ ring::Tolerance quorum_tolerance(const ClusterView& view, const RaftGroupView& g
 
 bool all_codings_readable(const Redundancy& redundancy) {
   return std::all_of(redundancy.codings.begin(), redundancy.codings.end(), [](ring::Tolerance t) { return t.readable(); });
+}
+
+// `smallest` is the noun for Tolerance::drives.
+std::string listed_failures(const ring::Tolerance& tolerance, const Levels& levels, const std::string& smallest) {
+  std::vector<std::string> parts;
+  for (auto height = static_cast<ring::Height>(ring::kDomainHeight + levels.words.size()); height-- > 0;) {
+    const int count = tolerance.at(height);
+    if (count <= 0 || count == kUnlimitedTolerance.drives) continue;
+    parts.push_back(counted_noun(count, height == ring::kDriveHeight ? smallest : levels.noun(height)));
+  }
+  if (parts.size() < 2) return parts.empty() ? "no failure" : parts.front();
+  return fmt::format("{} or {}", fmt::join(parts.begin(), parts.end() - 1, ", "), parts.back());
+}
+
+std::string failures_and_shortfall(const ring::Tolerance& tolerance, const Levels& levels, const std::string& smallest) {
+  const ring::Height wanted = tolerance.nodes == 0 ? ring::kNodeHeight : levels.rule;
+  return listed_failures(tolerance, levels, smallest) +
+         (tolerance.meets(wanted) ? "" : ", but not the loss of a " + levels.noun(wanted));
 }
 
 }  // namespace
@@ -154,6 +166,16 @@ bool nothing_unreadable(const Redundancy& redundancy) {
   return all_codings_readable(redundancy) && redundancy.metadata.readable() && repairs_allow;
 }
 
+std::vector<NodeId> working_voters(const ClusterView& view, const RaftGroupView& group) {
+  std::vector<NodeId> working;
+  for (const RaftMemberView& member : group.members) {
+    if (member.role != RaftRole::voter || member.matched == 0) continue;
+    const auto node = std::ranges::find(view.nodes, member.node, &NodeView::id);
+    if (node != view.nodes.end() && node->up && !node->lacks_sound_copy) working.push_back(member.node);
+  }
+  return working;
+}
+
 ring::Tolerance voters_tolerance(const ClusterView& view, const RaftGroupView& group) {
   std::vector<NodeId> voters;
   for (const RaftMemberView& member : group.members) {
@@ -163,21 +185,13 @@ ring::Tolerance voters_tolerance(const ClusterView& view, const RaftGroupView& g
 }
 
 std::string failures_text(const ring::Tolerance& tolerance, const Levels& levels) {
-  std::vector<std::string> parts;
-  for (auto height = static_cast<ring::Height>(ring::kDomainHeight + levels.words.size()); height-- > 0;) {
-    const int count = tolerance.at(height);
-    if (count > 0 && count != kUnlimitedTolerance.drives) parts.push_back(counted_noun(count, levels.noun(height)));
-  }
-  if (parts.size() < 2) return parts.empty() ? "no failure" : parts.front();
-  return fmt::format("{} or {}", fmt::join(parts.begin(), parts.end() - 1, ", "), parts.back());
+  return listed_failures(tolerance, levels, "drive");
 }
 
 std::string tolerance_text(const ring::Tolerance& tolerance, const Levels& levels) {
   if (!tolerance.readable()) return "may be unreadable now";
   if (tolerance.drives == 0) return "may not survive the loss of 1 drive";
-  const ring::Height wanted = tolerance.nodes == 0 ? ring::kNodeHeight : levels.rule;
-  return fmt::format("survives {}{}", failures_text(tolerance, levels),
-                     tolerance.meets(wanted) ? "" : ", but not the loss of a " + levels.noun(wanted));
+  return "survives " + failures_and_shortfall(tolerance, levels, "drive");
 }
 
 std::string coding_text(const CodingView& coding) {
@@ -196,9 +210,16 @@ std::string redundancy_text(const ClusterView& view, const Redundancy& redundanc
                                                        : "every object";
   const bool is_of_data = overall == redundancy.data || !redundancy.data.meets(view.stored.levels.rule);
   const std::string_view limit = is_of_data ? "" : " (limited by the metadata)";
-  const bool shared = overall.drives != 0 && !shared_devices(view).empty();
-  return fmt::format("{} {}{}{}", subject, tolerance_text(overall, view.stored.levels), limit,
-                     shared ? "; drives on one device fail together" : "");
+  const Levels& levels = view.stored.levels;
+  ring::Tolerance by_device = overall;
+  by_device.drives = devices_survived(view).value_or(overall.drives);
+  if (by_device.drives >= overall.drives) return fmt::format("{} {}{}", subject, tolerance_text(overall, levels), limit);
+  if (by_device.drives == 0) {
+    return fmt::format("some objects may not survive the loss of 1 device; on separate devices, {} would survive {}{}", subject,
+                       failures_and_shortfall(overall, levels, "drive"), limit);
+  }
+  return fmt::format("{} survives {}; drives on one device fail together", subject,
+                     failures_and_shortfall(by_device, levels, "device"));
 }
 
 }  // namespace gabion::serve

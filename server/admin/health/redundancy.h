@@ -32,6 +32,8 @@ Redundancy redundancy_of(const ClusterView& view);
 // False if drives that are down, pending repairs or a metadata group may make an object unreadable now.
 bool nothing_unreadable(const Redundancy& redundancy);
 
+// The voters that count towards the quorum now.
+std::vector<NodeId> working_voters(const ClusterView& view, const RaftGroupView& group);
 // What the group's quorum survives while all its voters are up.
 ring::Tolerance voters_tolerance(const ClusterView& view, const RaftGroupView& group);
 
@@ -39,7 +41,7 @@ using metadata::cluster::Levels;
 std::string failures_text(const ring::Tolerance& tolerance, const Levels& levels);   // "1 zone, 2 nodes or 2 drives"
 std::string tolerance_text(const ring::Tolerance& tolerance, const Levels& levels);  // "survives 1 node or 2 drives"
 std::string coding_text(const CodingView& coding);                                   // "2+1", "2 copies"
-// One sentence: "every object survives 1 node or 2 drives".
+// One sentence: "every object survives 1 node or 2 drives". It counts devices instead if it survives fewer of those.
 std::string redundancy_text(const ClusterView& view, const Redundancy& redundancy);
 
 }  // namespace gabion::serve

@@ -48,7 +48,8 @@ def shared_device(server):
     notices = [(notice["code"], notice["drives"]) for notice in status["notices"]]
     codes = ["SHARED_DEVICE", "TEMPORARY_DRIVE"] if runs_on_temporary_storage() else ["SHARED_DEVICE"]
     check_equal(notices, [(code, ["n1/drive1", "n1/drive2", "n1/drive3"]) for code in codes], "notices")
-    check("on one device" in status["redundancy"]["summary"], f"the summary has no remark: {status['redundancy']}")
+    check_equal(status["redundancy"]["survivesDevices"], 0, "the devices that may be lost")
+    check("may not survive the loss of 1 device" in status["redundancy"]["summary"], f"the safety line: {status['redundancy']}")
     check("SHARED_DEVICE" in admin(server, "cluster", "status").stdout, "the text of status has no notice")
     check_equal(admin(server, "drive", "ls").stdout.count("(shared)"), 3, "drives flagged in the listing")
     server.wait_log("will fail together")

@@ -84,6 +84,31 @@ TEST_CASE("redundancy: the metadata quorum limits what the data would survive") 
   CHECK(rig.sentence() == "every object survives 1 drive, but not the loss of a node (limited by the metadata)");
 }
 
+TEST_CASE("redundancy: the sentence counts devices where drives share them") {
+  RedundancyRig rig;
+  rig.put({4, 2});
+  serve::ClusterView view = rig.status();
+  // `device_of` takes the position of the drive: 0 and 1 are on n1, and so on.
+  const auto sentence = [&view](const std::function<int(int)>& device_of) {
+    for (int i = 0; serve::DriveView & drive : view.drives) {
+      drive.machine = "one";
+      drive.device = "sd" + std::to_string(device_of(i++));
+    }
+    return serve::redundancy_text(view, serve::redundancy_of(view));
+  };
+  std::ranges::stable_sort(view.drives, {}, &serve::DriveView::node);
+  for (serve::DriveView& drive : view.drives) drive.holds_log = true;
+  const std::string separate = "every object survives 1 node or 2 drives (limited by the metadata)";
+  const std::string one = "every object survives 1 node or 1 device; drives on one device fail together";
+  CHECK(sentence([](int i) { return i; }) == separate);
+  CHECK(sentence([](int i) { return i < 6 ? i : i / 2 * 2; }) == separate);  // a block has one shard on a node
+  CHECK(sentence([](int i) { return i / 2; }) == one);                       // two devices end the quorum
+  CHECK(sentence([](int i) { return i < 8 ? i : 8; }) == one);               // two shards are on one device
+  const std::string none = "some objects may not survive the loss of 1 device; on separate devices, every object would survive";
+  CHECK(sentence([](int i) { return i < 6 ? i : 6; }).starts_with(none));  // three shards
+  CHECK(sentence([](int i) { return i < 4 ? 0 : i; }).starts_with(none));  // two voters
+}
+
 TEST_CASE("redundancy: drives that are down count by the shards that they hold") {
   RedundancyRig rig;
   rig.put({4, 2});

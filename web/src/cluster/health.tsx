@@ -13,7 +13,7 @@ import { TrafficSummary } from "./traffic";
 
 const LOOKS = { ok: ["good", ShieldCheck], warn: ["warning", TriangleAlert], error: ["bad", CircleAlert] } as const;
 
-function safety({ known, readable, survivesNodes, survivesDrives, lostObjects }: Admin.Redundancy): string {
+function safetyByDrives({ known, readable, survivesNodes, survivesDrives, lostObjects }: Admin.Redundancy): string {
   if (!readable) return t("unreadable");
   if (!known) return t("safetyUnknown");
   if (survivesDrives === 0) return t("survivesNothing");
@@ -21,6 +21,14 @@ function safety({ known, readable, survivesNodes, survivesDrives, lostObjects }:
   const drives = t("driveCount", { count: survivesDrives });
   if (survivesNodes === 0) return t("survivesDrives", { subject, drives });
   return t("survivesNodes", { subject, drives, nodes: t("nodeCount", { count: survivesNodes }) });
+}
+
+function safety(redundancy: Admin.Redundancy): string {
+  const { readable, survivesDrives, survivesDevices = survivesDrives } = redundancy;
+  const byDrives = safetyByDrives(redundancy);
+  if (!readable || survivesDevices >= survivesDrives) return byDrives;
+  const byDevices = survivesDevices === 0 ? t("survivesNoDevice") : t("survivesDevices", { count: survivesDevices });
+  return `${byDevices} ${t("onSeparateDevices", { byDrives })}`;
 }
 
 const LEVELS = ["drive", "node", "rack", "zone"] as const;

@@ -19,6 +19,12 @@ export const t = defineTexts({
     "{subject}可承受损失 {drives}，但无法承受损失节点。",
   ],
   survivesNodes: ["{subject} survives the loss of {nodes} or {drives}.", "{subject}可承受损失 {nodes}或 {drives}。"],
+  survivesNoDevice: ["Some objects may not survive the loss of one device.", "只要损失一个设备，部分对象就可能丢失。"],
+  survivesDevices: [
+    "The data survives the loss of only {count} device.|The data survives the loss of only {count} devices.",
+    "数据只能承受损失 {count} 个设备。",
+  ],
+  onSeparateDevices: ["If each drive had its own device: {byDrives}", "如果每块硬盘都使用独立的设备：{byDrives}"],
   rule: ["The cluster must survive the loss of {part}.", "集群必须能承受损失{part}。"],
   ruleMet: ["The cluster survives the loss of {part}, as its rule requires.", "集群可承受损失{part}，符合其规则。"],
   ruleNotMet: ["The cluster must survive the loss of {part}, but would not now.", "集群必须能承受损失{part}，但目前无法做到。"],
