@@ -13,6 +13,7 @@
 #include <filesystem>
 #include <fstream>
 #include <map>
+#include <numeric>
 
 #include "common/disk/mounts.h"
 #include "common/disk/shortage.h"
@@ -118,6 +119,8 @@ std::string join_devices(std::vector<std::string> names) {
   return fmt::format("{}", fmt::join(names, "+"));
 }
 
+bool is_block_storage(std::string_view devices) { return !devices.empty() && devices.find(':') == std::string_view::npos; }
+
 bool have_common_device(std::string_view devices, std::string_view others) {
   const std::vector<std::string_view> names = split_devices(devices);
   return std::ranges::find_first_of(names, split_devices(others)) != names.end();
@@ -137,6 +140,16 @@ std::vector<std::size_t> device_groups(std::span<const DeviceLocation> locations
     }
   }
   return groups;
+}
+
+std::vector<std::size_t> spread_over_devices(std::span<const DeviceLocation> locations) {
+  std::vector<std::size_t> order(locations.size());
+  std::iota(order.begin(), order.end(), 0);
+  if (!std::ranges::all_of(locations, is_block_storage, &DeviceLocation::device)) return order;
+  std::vector<std::size_t> turns, taken(locations.size());
+  for (const std::size_t group : device_groups(locations)) turns.push_back(taken[group]++);
+  std::ranges::stable_sort(order, {}, [&turns](std::size_t position) { return turns[position]; });
+  return order;
 }
 
 }  // namespace gabion::serve

@@ -32,9 +32,12 @@ std::string trace_devices(const Volume& volume, const std::string& root = "");
 // The single names in a DeviceLocation::device, and back.
 std::vector<std::string_view> split_devices(std::string_view devices);
 std::string join_devices(std::vector<std::string> names);
+bool is_block_storage(std::string_view devices);                             // not memory, FUSE or a network file system
 bool have_common_device(std::string_view devices, std::string_view others);  // of one machine
 
 // For each location, the position of the first one with which it shares a device, directly or through others; otherwise its own.
 std::vector<std::size_t> device_groups(std::span<const DeviceLocation> locations);
+// The positions of the locations, taking one of each such group in turn. The order stays if one is on no block device.
+std::vector<std::size_t> spread_over_devices(std::span<const DeviceLocation> locations);
 
 }  // namespace gabion::serve

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "metadata/cluster/layout.h"
+#include "server/cluster/devices.h"
 
 namespace gabion::serve {
 namespace {
@@ -12,6 +13,14 @@ DriveId id_in(const metadata::DriveInfo& info) { return DriveId::from_raw(info.i
 const FoundDrive* found_among(const std::vector<FoundDrive>& drives, const DriveId& id) {
   const auto found = std::ranges::find(drives, id, &FoundDrive::id);
   return found == drives.end() ? nullptr : &*found;
+}
+
+// Higher is better for a further copy: a block device without one, and then free space.
+std::pair<bool, std::uint64_t> fitness_for_copy(const FoundDrive& drive, const std::vector<FoundDrive>& drives) {
+  const auto has_copy_there = [&](const FoundDrive& other) {
+    return other.has_copy && other.is_well && have_common_device(other.device, drive.device);
+  };
+  return {is_block_storage(drive.device) && std::ranges::none_of(drives, has_copy_there), drive.available};
 }
 
 }  // namespace
@@ -53,7 +62,7 @@ StartVerdict judge_start(const metadata::ClusterState& state, NodeId node, const
 CopyPlan plan_copies(const metadata::ClusterState& state, NodeId node, const CopyFacts& facts) {
   std::size_t copies = 0;
   bool is_any_sick = false, is_copy_leaving = false;
-  const FoundDrive* roomiest = nullptr;
+  const FoundDrive* best = nullptr;
   const FoundDrive* dedicated = nullptr;
   for (const metadata::DriveInfo& info : state.drives()) {
     if (NodeId{info.node()} != node || info.out()) continue;
@@ -65,8 +74,8 @@ CopyPlan plan_copies(const metadata::ClusterState& state, NodeId node, const Cop
       copies += info.draining() ? 0 : 1;
     } else if (!info.draining() && info.metadata_only()) {
       dedicated = drive;
-    } else if (!info.draining() && drive->available > (roomiest != nullptr ? roomiest->available : facts.room)) {
-      roomiest = drive;
+    } else if (!info.draining() && drive->available > facts.room) {
+      if (best == nullptr || fitness_for_copy(*drive, facts.drives) > fitness_for_copy(*best, facts.drives)) best = drive;
     }
   }
   // Replacements that the cluster does not know yet.
@@ -78,14 +87,14 @@ CopyPlan plan_copies(const metadata::ClusterState& state, NodeId node, const Cop
   plan.policy.kept = facts.voters > 1 ? 1 : 2;  // with several voters, another node has every acknowledged change too
   // A node that has just grown from one drive keeps accepting objects.
   plan.policy.needed = state.nodes_size() == 1 && wanted > 1 && (is_any_sick || facts.log_replicas > 1) ? 2 : 1;
-  plan.policy.has_spare = roomiest != nullptr && wanted > 1;
+  plan.policy.has_spare = best != nullptr && wanted > 1;
   // A sick drive may come back with its copy, so it is not replaced. But a last copy gets a second one: what is acknowledged
   // meanwhile must survive the loss of one more drive.
   if (is_any_sick && !is_copy_leaving) wanted = std::min(wanted, plan.policy.kept);
   if (dedicated != nullptr)
     plan.further = dedicated->id;
-  else if (copies < wanted && roomiest != nullptr)
-    plan.further = roomiest->id;
+  else if (copies < wanted && best != nullptr)
+    plan.further = best->id;
   return plan;
 }
 

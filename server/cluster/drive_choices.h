@@ -3,6 +3,7 @@
 #pragma once
 
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "metadata/local/local_metadata.h"
@@ -17,6 +18,7 @@ struct FoundDrive {
   bool is_well = true;    // it takes writes, is not slow, and has room for the copy that it holds
   bool has_copy = false;  // of the metadata
   std::uint64_t available = 0;
+  std::string device = {};  // see DeviceLocation
 };
 
 // Those of the node that are neither draining nor out.

@@ -171,6 +171,16 @@ Result<void> check_unwritable(const Found& found) {
 // No drive says that the making of the cluster came to its end.
 bool is_incomplete(const Found& found) { return std::ranges::all_of(found.identified, lacks_complete_mark); }
 
+// All listed drives must have been found.
+std::vector<std::size_t> first_metadata_positions(const Found& found, std::size_t copies) {
+  std::vector<DeviceLocation> locations(found.identified.size() + found.blank.size());
+  for (const OpenDrive& drive : found.identified) locations.at(drive.position) = drive.location;
+  for (const OpenDrive& drive : found.blank) locations.at(drive.position) = drive.location;
+  std::vector<std::size_t> positions = spread_over_devices(locations);
+  positions.resize(std::min(positions.size(), copies));
+  return positions;
+}
+
 // From empty directories, or from what an interrupted attempt left: then the drives it formatted stay as they are.
 Result<DriveSet> format_fresh(Found found, erasure::Profile profile, const ClusterOfNew& cluster_of_new, Clock& clock, Rng& rng) {
   if (!found.strange.empty()) return not_empty(found.strange.front().first, found.strange.front().second);
@@ -195,10 +205,11 @@ Result<DriveSet> format_fresh(Found found, erasure::Profile profile, const Clust
                                                             begun->to_hex(), set.cluster.to_hex()));
   }
   set.fresh = true;
+  const std::vector<std::size_t> with_metadata = first_metadata_positions(found, profile.parity + 1U);
   set.drives = std::move(found.identified);
   for (OpenDrive& drive : found.blank) {
     TRY_OK(lock_new_drive(drive));
-    const bool metadata = dedicated != 0 ? drive.metadata_only : drive.position <= profile.parity;
+    const bool metadata = dedicated != 0 ? drive.metadata_only : std::ranges::count(with_metadata, drive.position) != 0;
     TRY_OK(format_replacement(drive, set.cluster, metadata, clock, rng));
     set.drives.push_back(std::move(drive));
   }

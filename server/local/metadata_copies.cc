@@ -71,7 +71,8 @@ std::vector<FoundDrive> found_at_start(const LocalDrives& drives) {
   std::vector<FoundDrive> found;
   for (const auto& drive : drives.all()) {
     const auto space = drive->open.disk->space();
-    found.push_back({drive->id(), true, drive->open.identity.metadata, space ? space->available_bytes : 0});
+    found.push_back(
+        {drive->id(), true, drive->open.identity.metadata, space ? space->available_bytes : 0, drive->open.location.device});
   }
   return found;
 }
@@ -130,7 +131,8 @@ LocalDrive* MetadataCopies::plan_metadata_copies() {
   CopyFacts facts;
   for (const auto& drive : node_.drives.all()) {
     const bool is_well = drive->is_well() && !full.contains(drive->id());
-    facts.drives.push_back({drive->id(), is_well, drive->open.identity.metadata, drive->available_bytes});
+    facts.drives.push_back(
+        {drive->id(), is_well, drive->open.identity.metadata, drive->available_bytes, drive->open.location.device});
   }
   facts.voters = std::ranges::count(status.group.members, metadata::raft::MemberRole::voter, &metadata::raft::Member::role);
   facts.log_replicas = status.log.size();

@@ -1,4 +1,4 @@
-"""Subvolumes of btrfs are traced to their devices, and the safety line counts those."""
+"""Subvolumes of btrfs are traced to their devices, and both the safety line and the metadata go by those."""
 
 import subprocess
 from contextlib import ExitStack
@@ -39,6 +39,12 @@ def check_two_devices(directory, pools):
     server.stop()
 
 
+def check_metadata_is_spread(directory, pools):
+    server, _ = filled(directory / "spread", drives=subvolumes(pools[0], "c", 3) + subvolumes(pools[1], "d", 3), count=1)
+    server.stop()
+    check_equal([drive.name for drive in server.drives if (drive / "metadata/log").exists()], ["c0", "c1", "d0"], "the metadata drives")
+
+
 def body(directory):
     need("mkfs.btrfs", "btrfs")
     need_loop_devices()
@@ -50,6 +56,7 @@ def body(directory):
                 return
         check_one_device(directory, pools[0])
         check_two_devices(directory, pools)
+        check_metadata_is_spread(directory, pools)
 
 
 if __name__ == "__main__":

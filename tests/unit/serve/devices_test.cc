@@ -90,4 +90,11 @@ TEST_CASE("drives fail together if a chain of common devices on one machine link
   CHECK_FALSE(have_common_device("sda+sdb", "sdaa"));
 }
 
+TEST_CASE("drives are taken from each device in turn, but memory is not preferred to a disk") {
+  std::vector<DeviceLocation> locations{{"a", 1, "sda"}, {"a", 2, "sda"}, {"a", 3, "sda"}, {"a", 4, "sdb"}, {"a", 5, "sdb"}};
+  CHECK(spread_over_devices(locations) == std::vector<std::size_t>{0, 3, 1, 4, 2});
+  locations.back().device = "tmpfs-0:23";
+  CHECK(spread_over_devices(locations) == std::vector<std::size_t>{0, 1, 2, 3, 4});
+}
+
 }  // namespace gabion::serve

@@ -57,6 +57,17 @@ TEST_CASE("drives that start a single node always include one that knows of the 
   }
 }
 
+TEST_CASE("a further copy goes to a device that has none, although another has more room") {
+  const metadata::ClusterState state = cluster_of(1, 4);
+  CopyFacts facts{.drives = {{drive_id(1), true, true, GiB, "sda"},
+                             {drive_id(2), true, false, 4 * GiB, "sda+sdc"},
+                             {drive_id(3), true, false, 2 * GiB, "sdb"},
+                             {drive_id(4), true, false, 3 * GiB, "tmpfs-0:23"}}};
+  CHECK(plan_copies(state, kChoosingNode, facts).further == drive_id(3));
+  facts.room = 2 * GiB;
+  CHECK(plan_copies(state, kChoosingNode, facts).further == drive_id(2));
+}
+
 TEST_CASE("a single node starts with any drives from which its code can read, and never with none") {
   for (unsigned drives = 1; drives <= kChosenDrivesMax; ++drives) {
     const metadata::ClusterState state = cluster_of(1, drives);
