@@ -56,7 +56,9 @@ S3Result<DeleteBody> parse_delete(std::string body) {
     if (child.name() == "Quiet") {
       out.quiet = equals_ignoring_case(trimmed_text(child), "true");
     } else if (child.name() == "Object") {
-      if (out.keys.size() == kDeleteKeysMax) return S3Error(kMalformedXML);
+      if (out.keys.size() == kDeleteKeysMax) {
+        return S3Error(kMalformedXML, "One request can delete at most " + std::to_string(kDeleteKeysMax) + " keys.");
+      }
       TRY(auto key, parse_key_to_delete(child));
       out.keys.push_back(std::move(key));
     } else {

@@ -73,6 +73,16 @@ TEST_CASE("a body without a digest, or not of S3's schema, is refused") {
   CHECK(world.send("POST", "/missing?delete", {{"content-md5", content_md5(body)}}, body).code() == "NoSuchBucket");
 }
 
+TEST_CASE("too many keys are refused with the limit") {
+  S3World world;
+  world.put("/bucket");
+  std::string objects;
+  for (int i = 0; i < 1001; ++i) objects += "<Object><Key>a</Key></Object>";
+  const Answer answer = remove(world, "<Delete>" + objects + "</Delete>");
+  CHECK(answer.code() == "MalformedXML");
+  CHECK(answer.element("Message") == "One request can delete at most 1000 keys.");
+}
+
 TEST_CASE("a key that is too long is an error of its own") {
   S3World world;
   world.put("/bucket");
