@@ -25,6 +25,9 @@ Front::Front(Storage& storage, Services& services, IoThreads& threads, gateway::
       threads_(threads),
       bundle_(bundle),
       body_memory_(storage.memory(), storage.clock(), std::chrono::seconds(config_.memory_wait_seconds)),
+      responses_({storage.memory().capacity(), [&storage] { return storage.memory().used(); },
+                  [&storage](std::size_t bytes) { storage.memory().count_responses(bytes); }},
+                 storage.clock(), std::chrono::seconds(config_.memory_wait_seconds)),
       refusals_(storage.audit() == nullptr ? nullptr
                                            : std::make_unique<gateway::audit::Refusals>(*storage.audit(), storage.clock())),
       sessions_(storage.secrets().master_key, storage.tenancy().directory(), storage.rng()),
@@ -55,6 +58,7 @@ Front::Front(Storage& storage, Services& services, IoThreads& threads, gateway::
   add_admin_parts(add_jobs(outage));
   s3_.emplace(objects_.options(), objects_.layer(), s3_metrics_, health_);
   s3_metrics_.register_in(storage.registry());
+  responses_.register_in(storage.registry());
   gateway::s3::AuthConfig auth;
   auth.region = objects_.options().region;
   auth.any_region = objects_.options().any_region;
@@ -96,7 +100,7 @@ const char* Front::failure() const {
 ServedPort::Needs Front::port_needs() {
   return {config_,        threads_.executors(), storage_.clock(),
           storage_.rng(), storage_.registry(),  std::bind_front(&BodyMemory::reserve, &body_memory_),
-          refusals_.get()};
+          &responses_,    refusals_.get()};
 }
 
 Result<void> Front::open(const Certificates& certificates) {
@@ -149,6 +153,7 @@ void Front::add_ports(const Certificates& certificates) {
   };
   const std::shared_ptr<net::TlsContext>& tls = certificates.tls();
   services_.add({"body memory", Phase::front, threads_.executor(), {}, [this] { return body_memory_.close(); }});
+  services_.add({"response memory", Phase::front, threads_.executor(), {}, [this] { return responses_.close(); }});
   services_.at_stop(Phase::waits, [this] { links_->previews().stop(); });
   if (client_apis_.content != nullptr) {
     auto& one_address = services_.make<gateway::console::OneAddress>(

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "gateway/console/one_address.h"
+#include "gateway/http/response_budget.h"
 #include "gateway/iam_api/query_api.h"
 #include "gateway/ldap/service.h"
 #include "server/admin/front/admin_front.h"
@@ -45,6 +46,7 @@ class Front {
   const Config& config_ = storage_.config();
   std::atomic<bool> serving_{false};
   BodyMemory body_memory_;
+  gateway::http::ResponseBudget responses_;
   std::unique_ptr<gateway::audit::Refusals> refusals_;  // nullptr: there is no audit log
 
   gateway::iam::api::Sessions sessions_;

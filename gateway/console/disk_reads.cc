@@ -9,6 +9,7 @@
 
 #include "common/async.h"
 #include "gateway/http/relayed_exchange.h"
+#include "gateway/http/response_memory.h"
 
 namespace gabion::gateway::console {
 namespace {
@@ -60,8 +61,9 @@ task<Outcome<>> relay_disk_reads(http::Exchange& exchange, Relay to, const json:
   co_await exchange.wait_for_round();
   std::vector<std::string> results;
   std::size_t bytes = 0;
+  http::ResponseHold hold(exchange.response_account());
   const auto work = [&]() -> task<Outcome<>> {
-    while (results.size() < targets->size() && bytes < kReadResultBytesMax) {
+    while (results.size() < targets->size() && bytes < kReadResultBytesMax && hold.resize(bytes)) {
       const std::size_t index = results.size();
       results.emplace_back();
       Relay one = to;
@@ -81,7 +83,10 @@ task<Outcome<>> relay_disk_reads(http::Exchange& exchange, Relay to, const json:
     if (!outcome) co_return outcome.error();
   }
   exchange.set_header("Content-Type", "application/json");
-  co_await exchange.respond(200, fmt::format(R"({{"results":[{}]}})", fmt::join(results, ",")));
+  std::string text = fmt::format(R"({{"results":[{}]}})", fmt::join(results, ","));
+  results.clear();
+  hold.release();
+  co_await exchange.respond(200, std::move(text));
   co_return Outcome<>();
 }
 

@@ -64,8 +64,9 @@ task<void> send_file(http::Exchange& exchange, Bundle bundle, std::string_view p
     exchange.set_header("Vary", "Accept-Encoding");
     const bool is_gzipped = accepts_gzip(head);
     if (is_gzipped) exchange.set_header("Content-Encoding", "gzip");
-    std::string body(is_gzipped ? file->gzipped : file->content);
-    co_await exchange.respond(200, std::move(body));
+    // Without a copy, it needs nothing of the memory budget.
+    const std::string_view body = is_gzipped ? file->gzipped : file->content;
+    if (co_await exchange.begin(200, body.size())) co_await exchange.write(Bytes::unowned(as_bytes(body)));
   }
 }
 

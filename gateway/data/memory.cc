@@ -91,7 +91,7 @@ struct MemoryBudget::State {
     const std::size_t for_upload = std::min(kPooledForUpload, capacity / 3);
     const std::size_t useful = std::max(mapped, for_upload - std::min(for_upload, used - mapped));
     std::vector<MutableBytes> evicted;
-    for (; pooled > std::max(kPooledMax, std::min(useful, capacity - used)); pool.pop_front()) {
+    for (; pooled > std::max(kPooledMax, std::min(useful, capacity - std::min(used, capacity))); pool.pop_front()) {
       pooled -= evicted.emplace_back(pool.front()).size();
     }
     return evicted;
@@ -138,6 +138,7 @@ struct MemoryBudget::State {
   const std::size_t capacity;
   std::mutex mutex;
   std::size_t used = 0;
+  std::size_t responses = 0;  // a part of `used`
   std::size_t used_max = 0;
   std::uint64_t refused = 0;
   FairLine<Waiter> line;
@@ -260,6 +261,17 @@ Buffer MemoryBudget::allocate(Lease lease, std::size_t size) {
     held->reset();
   };
   return Buffer(std::shared_ptr<std::byte>(memory, std::move(give_back)), size);
+}
+
+void MemoryBudget::count_responses(std::size_t bytes) {
+  std::vector<std::shared_ptr<Waiter>> woken;
+  {
+    const std::lock_guard lock(state_->mutex);
+    state_->used = state_->used - std::exchange(state_->responses, bytes) + bytes;
+    state_->used_max = std::max(state_->used_max, state_->used);
+    woken = state_->grant();
+  }
+  for (const auto& waiter : woken) waiter->event.set();
 }
 
 std::size_t MemoryBudget::capacity() const { return state_->capacity; }

@@ -65,6 +65,9 @@ class MemoryBudget {
   // Uninitialised memory. The lease, at least footprint(size), is given back with the last reference to the memory.
   Buffer allocate(Lease lease, std::size_t size);
 
+  // Sets the part of used() that responses hold. They have their own limits, and can take it beyond capacity().
+  void count_responses(std::size_t bytes);
+
   std::size_t capacity() const;
   std::size_t used() const;
   std::size_t used_max() const;  // the most ever used

@@ -9,6 +9,7 @@
 #include "gateway/disk/rendering.h"
 #include "gateway/disk/routes.h"
 #include "gateway/files/steps.h"
+#include "gateway/objects/page_memory.h"
 
 namespace gabion::gateway::disk {
 namespace {
@@ -55,6 +56,8 @@ task<Outcome<std::string>> read_small_content(const objects::Layer& layer, const
 task<Outcome<>> read_contents(const Service& service, Request& request) {
   CO_TRY(const json::object asked, co_await request.read_json(kContentsRequestMax));
   CO_TRY(const std::vector<objects::ObjectRef> wanted, parse_wanted_files(asked));
+  http::ResponseHold hold(request.exchange.response_account());
+  CO_CHECK(co_await objects::reserve_for_response(request, hold, wanted.size() * kContentBytesMax * 4 / 3));
   request.allow_early_response();
   const objects::BucketRef disk = files::disk_of(request);
   json::array results(wanted.size());
@@ -65,6 +68,7 @@ task<Outcome<>> read_contents(const Service& service, Request& request) {
     results[i] = data ? json::object{{"data", base64_encode(as_bytes(*data))}} : failed_item_json(data.error());
   };
   co_await files::run_together(request, wanted.size(), read_one);
+  hold.release();  // the text is counted instead
   json::object body;
   body["results"] = std::move(results);
   co_return co_await request.respond(std::move(body));

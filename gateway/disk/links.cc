@@ -139,8 +139,7 @@ task<Outcome<>> list_links(const Service& service, Request& request) {
   json::object out;
   out["links"] = std::move(listed);
   if (!page.next.empty()) out["next"] = page.next;
-  const json::value body(std::move(out));
-  co_return co_await request.respond(body);
+  co_return co_await request.respond(std::move(out));
 }
 
 task<Outcome<>> create_link(const Service& service, Request& request) {

@@ -90,11 +90,13 @@ task<Outcome<json::object>> Request::read_json(std::size_t limit, std::string* a
   co_return std::move(value.get_object());
 }
 
-task<Outcome<>> Request::respond(const json::value& body, int status) {
+task<Outcome<>> Request::respond(json::value body, int status) {
   exchange.set_header("Content-Type", "application/json");
   exchange.set_header("Cache-Control", "no-store");
   exchange.set_header("X-Content-Type-Options", "nosniff");
-  co_await exchange.respond(status, json::serialize(body));
+  std::string text = json::serialize(body);
+  body = nullptr;  // only the text counts against the memory budget
+  co_await exchange.respond(status, std::move(text));
   co_return Outcome<>();
 }
 
@@ -103,8 +105,7 @@ void Request::allow_early_response() { early = &kSlowJson; }
 task<void> Request::write_error(const Failure& error) {
   json::object body;
   body["error"] = error_json(error);
-  const json::value value = std::move(body);
-  co_await respond(value, error.code->status);
+  co_await respond(std::move(body), error.code->status);
 }
 
 objects::Summary Request::summary() const {

@@ -40,7 +40,7 @@ class Request final : public objects::HttpCall {
   // The body, verified against its signature. MalformedJSON unless it is an object. With `attached`, a zero byte may end the
   // JSON, and the bytes after it go there.
   task<Outcome<json::object>> read_json(std::size_t limit = 64 * KiB, std::string* attached = nullptr);
-  task<Outcome<>> respond(const json::value& body, int status = 200);
+  task<Outcome<>> respond(json::value body, int status = 200);
   // From now on a slow operation begins a 200 response with white space, so that proxies do not time out. A failure is then
   // reported only by the "error" member of the body.
   void allow_early_response();

@@ -4,6 +4,8 @@
 #include <set>
 #include <utility>
 
+#include "gateway/objects/page_memory.h"
+
 namespace gabion::gateway::favorites {
 namespace {
 
@@ -58,6 +60,7 @@ task<Outcome<Record>> OwnFavorites::read() const {
 
 task<Outcome<std::vector<objects::Entry>>> OwnFavorites::list() const {
   CO_TRY(const Record record, co_await read());
+  CO_CHECK(co_await objects::reserve_entries(call_, static_cast<std::size_t>(record.nodes_size())));
   co_return co_await find_all(record);
 }
 

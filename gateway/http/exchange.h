@@ -24,6 +24,7 @@ class EdgeExchange;
 namespace gabion::gateway::http {
 
 class Proxies;
+class ResponseAccount;
 
 struct Header {
   std::string name;  // lower case
@@ -73,6 +74,8 @@ class Exchange {
   virtual task<Result<ByteView>> read_body() = 0;
   // Takes `bytes` from the memory budget until the response begins (parsed_body.h). Waits for them; exhausted after a timeout.
   virtual task<Result<void>> reserve_memory(BodyMemoryUse use, std::size_t bytes) = 0;
+  // Where the memory of the response is counted (response_memory.h); nullptr: nowhere.
+  virtual ResponseAccount* response_account() { return nullptr; }
   // HTTP trailers of a chunked body, once read_body() has returned empty.
   virtual const std::vector<Header>& trailers() const = 0;
 
@@ -83,6 +86,7 @@ class Exchange {
 
   // Sends status, headers and the whole body. For HEAD, 204 and 304 the body is not sent (Content-Length
   // still tells its size for HEAD). Exactly one of respond(), begin() or begin_chunked() is called once.
+  // The body counts against the memory budget until it is sent. If it does not fit, the client gets 503 SlowDown instead.
   virtual task<Result<void>> respond(int status, std::string body) = 0;
   // Sends status and headers for a body of exactly `content_length` bytes that write() calls then deliver.
   virtual task<Result<void>> begin(int status, std::uint64_t content_length) = 0;

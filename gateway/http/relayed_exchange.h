@@ -22,6 +22,7 @@ class RelayedExchange : public Exchange {
   task<Result<void>> reserve_memory(BodyMemoryUse use, std::size_t bytes) override {
     return inner_.reserve_memory(use, bytes);
   }
+  ResponseAccount* response_account() override { return inner_.response_account(); }
   const std::vector<Header>& trailers() const override { return inner_.trailers(); }
   void set_header(std::string_view name, std::string_view value) override { inner_.set_header(name, value); }
   task<Result<void>> respond(int status, std::string body) override { return inner_.respond(status, std::move(body)); }

@@ -45,7 +45,7 @@ struct HttpServer::Thread {
          HttpMetrics& metrics, Proxies& proxies)
       : executor(std::move(e)),
         host(clock, rng, handler, options.limits, metrics, options.fixed_headers, options.on_refusal, &proxies,
-             options.reserve_memory),
+             options.reserve_memory, options.responses),
         sweeper(clock, options.sweep_interval) {
     if (options.tls) tls.emplace(*options.tls);
   }

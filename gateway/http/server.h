@@ -34,6 +34,7 @@ struct ServerOptions {
   SessionLimits limits;
   ProxyOptions proxies;
   ReserveMemory reserve_memory;          // for parsed bodies; may be nullptr
+  ResponseBudget* responses = nullptr;   // outlives the server; nullptr: responses are not counted
   OnRefusal on_refusal;                  // for a record of them; may be nullptr
   Duration sweep_interval = std::chrono::seconds(1);  // the precision of timeouts
 };

@@ -18,7 +18,7 @@ Rounds::Party party_in_rounds(const Shares::Share* share) {
 
 SessionHost::SessionHost(Clock& clock, Rng& rng, Handler& handler, const SessionLimits& limits,
                          HttpMetrics& metrics, std::string fixed_headers, OnRefusal on_refusal, Proxies* proxies,
-                         ReserveMemory reserve_memory)
+                         ReserveMemory reserve_memory, ResponseBudget* responses)
     : clock_(clock),
       rng_(rng),
       handler_(handler),
@@ -28,6 +28,7 @@ SessionHost::SessionHost(Clock& clock, Rng& rng, Handler& handler, const Session
       on_refusal_(std::move(on_refusal)),
       proxies_(proxies),
       reserve_memory_(std::move(reserve_memory)),
+      responses_(responses),
       rounds_(clock) {
   std::byte random[24];
   rng.fill(random);

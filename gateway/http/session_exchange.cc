@@ -19,6 +19,8 @@ constexpr std::size_t kUsualHeaders = 24;
 constexpr std::uint64_t kUsualBytesPerSecond = 1 * MiB;
 constexpr std::size_t kUsualText = 2 * KiB;
 constexpr std::string_view kNeeded = "the connection was evicted at the connection limit";
+constexpr std::string_view kNoResponseMemory =
+    "The server has no memory for the response now. A change may have been carried out. Try again later.";
 constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 
 void append_clean(std::string& out, std::string_view text, char replacement) {
@@ -61,6 +63,7 @@ void SessionExchange::reset() {
   head_.method.clear();  // a request refused half-way must not be taken for the HEAD before it
   head_.peer = sender_;
   context_ = Context();
+  account_.reset();
   header_lines_.clear();
   last_header_lines_.clear();
   body_length_ = bytes_in_ = bytes_out_ = 0;
@@ -244,6 +247,7 @@ void SessionExchange::compose_head(int status, std::optional<std::uint64_t> cont
   GABION_CHECK(!responded(), "a request is answered once");
   GABION_CHECK(status >= 200 && status <= 599, "not the status of a final response");
   reserved_memory_.clear();  // a client that reads slowly must not hold the budget
+  if (status < 400) account_.begin_sending();  // a refusal is no sign that the tenant's clients read
   status_ = status;
   body_length_ = content_length.value_or(0);
   close_ = must_close();
@@ -299,6 +303,11 @@ task<Result<void>> SessionExchange::send_head_with(ByteView first) {
 }
 
 task<Result<void>> SessionExchange::respond(int status, std::string body) {
+  ResponseHold hold(&account_);
+  if (!hold.resize(body.size())) {
+    std::string().swap(body);
+    co_return co_await respond_with_error(503, "SlowDown", kNoResponseMemory);
+  }
   compose_head(status, body.size());
   if (!sends_body()) co_return co_await send_head_with({});
   if (body.size() <= kWritePiece) co_return co_await send_head_with(as_bytes(body));
@@ -356,13 +365,18 @@ task<Result<void>> SessionExchange::write(Bytes piece) {
   co_return Result<void>();
 }
 
-task<void> SessionExchange::refuse(int status, std::string_view code, std::string_view message) {
-  if (context_.trace == 0) make_ids();
-  close_ = true;
+task<Result<void>> SessionExchange::respond_with_error(int status, std::string_view code, std::string_view message) {
   header_lines_.clear();
   last_header_lines_.clear();
   set_header("Content-Type", "application/xml");
-  co_await respond(status, error_document(code, message, request_id_, host_.host_id()));
+  if (status == 503) set_header("Retry-After", "1");
+  return respond(status, error_document(code, message, request_id_, host_.host_id()));
+}
+
+task<void> SessionExchange::refuse(int status, std::string_view code, std::string_view message) {
+  if (context_.trace == 0) make_ids();
+  close_ = true;
+  co_await respond_with_error(status, code, message);
 }
 
 task<bool> SessionExchange::finish() {

@@ -10,6 +10,7 @@
 #include "gateway/http/exchange.h"
 #include "gateway/http/input_buffer.h"
 #include "gateway/http/parser.h"
+#include "gateway/http/response_memory.h"
 #include "gateway/http/session_host.h"
 #include "gateway/http/shares.h"
 
@@ -56,6 +57,7 @@ class SessionExchange final : public Exchange {
   const std::string& host_id() const override { return host_.host_id(); }
   task<Result<ByteView>> read_body() override;
   task<Result<void>> reserve_memory(BodyMemoryUse use, std::size_t bytes) override;
+  ResponseAccount* response_account() override { return &account_; }
   const std::vector<Header>& trailers() const override { return parser_.trailers(); }
   void set_header(std::string_view name, std::string_view value) override;
   task<Result<void>> respond(int status, std::string body) override;
@@ -66,6 +68,7 @@ class SessionExchange final : public Exchange {
   bool responded() const override { return status_ != 0; }
   void set_tenant(std::string_view name) override {
     if (share_ != nullptr) share_->prove(name);
+    account_.set_tenant(name);
   }
   task<void> wait_for_round() override { return visit_ ? visit_->wait() : Exchange::wait_for_round(); }
   int status() const override { return status_; }
@@ -91,6 +94,7 @@ class SessionExchange final : public Exchange {
   task<Result<void>> receive();
   task<Result<void>> send(std::span<const ByteView> pieces);
   task<Result<void>> send_head_with(ByteView first);
+  task<Result<void>> respond_with_error(int status, std::string_view code, std::string_view message);
   task<bool> drain_body();
   task<void> linger();
   void make_ids();
@@ -109,6 +113,7 @@ class SessionExchange final : public Exchange {
   bool terminated_tls_ = false;
   RequestHead head_;
   std::vector<std::shared_ptr<void>> reserved_memory_;
+  ResponseAccount account_{host_.responses()};
   Context context_;
   std::string request_id_;
   std::string header_lines_, last_header_lines_;  // see ResponseHead

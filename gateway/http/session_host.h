@@ -59,13 +59,16 @@ using OnRefusal = std::function<void(std::string_view peer, const Refusal&)>;
 // Waits for memory on behalf of Context::tenant, which keeps it until the returned object is destroyed. Called on any thread.
 using ReserveMemory = std::function<task<Result<std::shared_ptr<void>>>(Context, BodyMemoryUse, std::size_t bytes)>;
 
+class ResponseBudget;
+
 class SessionHost {
  public:
   // `fixed_headers`: whole lines, each with its CR LF, that every response has.
   // `proxies` must outlive the host; with nullptr forwarding headers are ignored. Without `reserve_memory` there is no budget.
+  // The same holds for `responses`, which must outlive the host.
   SessionHost(Clock& clock, Rng& rng, Handler& handler, const SessionLimits& limits, HttpMetrics& metrics,
               std::string fixed_headers = {}, OnRefusal on_refusal = nullptr, Proxies* proxies = nullptr,
-              ReserveMemory reserve_memory = nullptr);
+              ReserveMemory reserve_memory = nullptr, ResponseBudget* responses = nullptr);
 
   Clock& clock() { return clock_; }
   Handler& handler() { return handler_; }
@@ -76,6 +79,7 @@ class SessionHost {
   LargeBufferQuota& large_buffers() { return large_buffers_; }
   Proxies* proxies() { return proxies_; }
   const ReserveMemory& reserve_memory() const { return reserve_memory_; }
+  ResponseBudget* responses() const { return responses_; }
   Rounds& rounds() { return rounds_; }
   Stages& stages() { return stages_; }
   void tell_refusal(std::string_view peer, const Refusal& refusal) const {
@@ -94,6 +98,7 @@ class SessionHost {
   const OnRefusal on_refusal_;
   Proxies* const proxies_;
   const ReserveMemory reserve_memory_;
+  ResponseBudget* const responses_;
   LargeBufferQuota large_buffers_;
   Rounds rounds_;
   Stages stages_;

@@ -17,6 +17,7 @@
 #include "gateway/links/store.h"
 #include "gateway/links/subtree.h"
 #include "gateway/links/tokens.h"
+#include "gateway/objects/page_memory.h"
 
 namespace gabion::gateway::links {
 namespace {
@@ -387,6 +388,7 @@ task<Outcome<LinkPage>> Links::list(const objects::Call& call, const objects::Pa
   auto entries = co_await service_.store.list(call.context, prefix, after, limit + 1);
   if (!entries) co_return objects::failure(call, entries.error());
   if (entries->empty() && role == objects::ROLE_NONE && after.empty()) co_return Failure(s3::kAccessDenied);
+  CO_CHECK(co_await objects::reserve_entries(call, entries->size()));
   LinkPage out;
   if (entries->size() > limit) {
     entries->pop_back();

@@ -180,7 +180,9 @@ task<Outcome<std::string>> Visit::read_small_body() {
 task<Outcome<>> Visit::respond_json(boost::json::value body, int status) {
   exchange.set_header("Content-Type", "application/json");
   exchange.set_header("Content-Security-Policy", "sandbox");
-  co_await exchange.respond(status, boost::json::serialize(body));
+  std::string text = boost::json::serialize(body);
+  body = nullptr;  // only the text counts against the memory budget
+  co_await exchange.respond(status, std::move(text));
   co_return Outcome<>();
 }
 

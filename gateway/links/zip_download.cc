@@ -104,6 +104,7 @@ task<Outcome<>> ZipDownload::prepare(objects::Entry folder, std::string top) {
     const Item& item = items_[next++];
     if (item.entry.name.ends_with('/')) CO_CHECK(co_await add_children(item));
   }
+  call_.state.page_memory.release();  // the download may take hours, and has its own budget
   co_return Outcome<>();
 }
 

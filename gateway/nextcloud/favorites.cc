@@ -27,7 +27,9 @@ task<Outcome<>> patch_path(const Service& service, Request& request) {
   CO_CHECK(co_await std::move(changing));
   const webdav::PropertyQuery all;
   Multistatus response(request, all);
-  response.add(webdav::href_below(webdav::requested_href(request.head), "", entry.state().is_folder()), {{"oc:favorite", ""}});
+  const std::string href = webdav::href_below(webdav::requested_href(request.head), "", entry.state().is_folder());
+  const Properties changed{{"oc:favorite", ""}};
+  CO_CHECK(co_await response.add(href, changed));
   co_return co_await response.finish();
 }
 

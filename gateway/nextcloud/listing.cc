@@ -41,7 +41,7 @@ class Listing {
       objects::SyncDisk nothing;
       nothing.is_home = nothing.top.may_read = true;
       nothing.top.entry.mutable_state()->set_is_folder(true);
-      add_subject(nothing, nothing.top);
+      CO_CHECK(co_await add_subject(nothing, nothing.top));
     } else {
       co_return Failure(webdav::kNotFound);
     }
@@ -65,11 +65,11 @@ class Listing {
   task<Outcome<>> add_page(const std::vector<objects::SyncEntry>& entries, bool more) {
     for (const objects::SyncEntry& item : entries) {
       if (!std::exchange(has_subject_, true)) {
-        add_subject(*place_.disk, item);
+        CO_CHECK(co_await add_subject(*place_.disk, item));
         continue;
       }
       const std::string& name = item.entry.state().name();
-      add_child(details_, *place_.disk, item, name);
+      CO_CHECK(co_await add_child(details_, *place_.disk, item, name));
       const auto may_clash = [&](const Mount& mount) { return mount.may_be_named(name); };
       if (path_.empty() && std::ranges::any_of(tree_->mounts, may_clash)) taken_.insert(name);
     }
@@ -78,7 +78,7 @@ class Listing {
   }
 
   // Only the subject has a quota. The desktop app would remember that of a child until its tag changes.
-  void add_subject(const objects::SyncDisk& disk, objects::SyncEntry item) {
+  task<Outcome<>> add_subject(const objects::SyncDisk& disk, objects::SyncEntry item) {
     if (path_.empty()) item.tag = tree_->root_tag(item.tag);
     Properties properties = details_.describe(disk, item, path_.substr(path_.rfind('/') + 1));
     properties.emplace_back(kFingerprint, tree_->fingerprint());
@@ -90,11 +90,12 @@ class Listing {
       properties.emplace_back(kQuotaUsed, std::to_string(space_->used));
       properties.emplace_back(kQuotaAvailable, space_->available ? std::to_string(*space_->available) : std::string(kUnlimited));
     }
-    response_.add(webdav::href_below(base_, "", item.entry.state().is_folder()), properties);
+    return response_.add(webdav::href_below(base_, "", item.entry.state().is_folder()), properties);
   }
 
-  void add_child(const Details& details, const objects::SyncDisk& disk, const objects::SyncEntry& item, const std::string& name) {
-    response_.add(webdav::href_below(base_, name, item.entry.state().is_folder()), details.describe(disk, item, name));
+  task<Outcome<>> add_child(const Details& details, const objects::SyncDisk& disk, const objects::SyncEntry& item,
+                            const std::string& name) {
+    return response_.add(webdav::href_below(base_, name, item.entry.state().is_folder()), details.describe(disk, item, name));
   }
 
   task<Outcome<>> add_mounts() {
@@ -103,7 +104,7 @@ class Listing {
       while (taken_.contains(mount.name_at(attempt))) ++attempt;
       Details details(service_, query_);
       CO_CHECK(co_await details.load_mount(request_, *mount.disk));
-      add_child(details, *mount.disk, mount.disk->top, mount.name_at(attempt));
+      CO_CHECK(co_await add_child(details, *mount.disk, mount.disk->top, mount.name_at(attempt)));
     }
     co_return Outcome<>();
   }

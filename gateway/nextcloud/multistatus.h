@@ -9,6 +9,7 @@
 #include "gateway/nextcloud/properties.h"
 #include "gateway/nextcloud/request.h"
 #include "gateway/webdav/bodies.h"
+#include "gateway/webdav/long_response.h"
 
 namespace gabion::gateway::nextcloud {
 
@@ -21,11 +22,11 @@ class Multistatus {
 
   // Whether the request names the property, as in "oc:favorite".
   bool is_named(std::string_view property) const;
-  // `href` is percent-encoded.
-  void add(std::string_view href, const Properties& properties);
+  // `href` is percent-encoded. It may send what was added, as flush() does.
+  task<Outcome<>> add(std::string_view href, const Properties& properties);
   // Sends what was added. A failure after this cuts the response off, which every client notices.
-  task<Outcome<>> flush();
-  task<Outcome<>> finish();
+  task<Outcome<>> flush() { return response_.flush(); }
+  task<Outcome<>> finish() { return response_.finish("</d:multistatus>\n"); }
 
  private:
   struct Named {
@@ -33,10 +34,9 @@ class Multistatus {
     std::string missing;   // its empty element
   };
 
-  Request& request_;
   const webdav::PropertyQuery::Kind kind_;
   std::vector<Named> named_;
-  std::string unsent_;
+  webdav::LongResponse response_;
 };
 
 // Reads the body of a PROPFIND.

@@ -51,7 +51,9 @@ task<Outcome<>> respond_in_envelope(Request& request, int status, std::string me
 
 task<Outcome<>> respond_json(Request& request, int status, json::value body) {
   request.exchange.set_header("Content-Type", "application/json; charset=utf-8");
-  co_await request.exchange.respond(status, json::serialize(body));
+  std::string text = json::serialize(body);
+  body = nullptr;  // only the text counts against the memory budget
+  co_await request.exchange.respond(status, std::move(text));
   co_return Outcome<>();
 }
 

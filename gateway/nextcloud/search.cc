@@ -18,6 +18,7 @@
 #include "gateway/nextcloud/ocs.h"
 #include "gateway/nextcloud/parameters.h"
 #include "gateway/nextcloud/search_query.h"
+#include "gateway/objects/page_memory.h"
 #include "gateway/webdav/properties.h"
 
 namespace gabion::gateway::nextcloud {
@@ -36,6 +37,14 @@ struct SearchHit {
   Properties properties;
 };
 
+// With its rank, which repeats the name and the path.
+std::size_t memory_of(const SearchHit& hit) {
+  std::size_t bytes = 2 * sizeof(hit) + 3 * hit.path.size() + hit.properties.capacity() * sizeof(Properties::value_type);
+  for (const auto& [name, value] : hit.properties) bytes += value.size();
+  return bytes;
+}
+
+// The hits count against the memory budget while it lives.
 class Search {
  public:
   Search(const Service& service, Request& request, const SearchQuery& query)
@@ -43,7 +52,8 @@ class Search {
         request_(request),
         query_(query),
         wanted_(std::min(query.offset, kSearchResultsMax + 1) + std::min(query.limit, kSearchResultsMax + 1)),
-        deadline_(service.layer.clock().now() + kSearchTimeout) {}
+        deadline_(service.layer.clock().now() + kSearchTimeout),
+        hold_(request.exchange.response_account()) {}
 
   task<Outcome<std::vector<SearchHit>>> run() {
     const BranchVisitor visit = [this](const objects::Call& call, const Branch& branch) { return search_in(call, branch); };
@@ -70,6 +80,7 @@ class Search {
       candidates_ += page.entries.size();
       for (objects::Entry& entry : page.entries) consider(call, branch, details, std::move(entry));
       if (hits_.size() > kSearchResultsMax) co_return Failure(kSearchTooLarge);
+      CO_CHECK(objects::count_for_response(hold_, hit_bytes_));
       query.token = std::move(page.next);
     } while (!query.token.empty());
     co_return Outcome<>();
@@ -106,8 +117,11 @@ class Search {
     if (hits_.size() == wanted_ && rank < hits_.rbegin()->first) return;
     const std::uint64_t id = numeric_id(*branch.disk, entry.state().node());
     const objects::SyncEntry item = objects::SyncView(service_.layer).describe(call, std::move(entry));
-    hits_[std::move(rank)] = {path, is_folder, id, details.describe(*branch.disk, item, name)};
-    if (hits_.size() > wanted_) hits_.erase(std::prev(hits_.end()));
+    SearchHit& hit = hits_[std::move(rank)];
+    if (!hit.path.empty()) hit_bytes_ -= memory_of(hit);
+    hit = {path, is_folder, id, details.describe(*branch.disk, item, name)};
+    hit_bytes_ += memory_of(hit);
+    if (hits_.size() > wanted_) hit_bytes_ -= memory_of(hits_.extract(std::prev(hits_.end())).mapped());
   }
 
   const Service& service_;
@@ -117,6 +131,8 @@ class Search {
   const TimePoint deadline_;
   std::uint64_t candidates_ = 0;
   std::map<Rank, SearchHit, std::greater<>> hits_;
+  std::size_t hit_bytes_ = 0;
+  http::ResponseHold hold_;
 };
 
 task<Outcome<>> respond_with_hits(const Service& service, Request& request, const SearchQuery& query) {
@@ -124,10 +140,8 @@ task<Outcome<>> respond_with_hits(const Service& service, Request& request, cons
   CO_TRY(const std::vector<SearchHit> hits, co_await search.run());
   const std::string base = fmt::format("{}/remote.php/dav/files/{}", kPrefix, percent_encode(query.user, Slash::encode));
   Multistatus response(request, query.properties);
-  std::size_t added = 0;
   for (const SearchHit& hit : hits) {
-    response.add(webdav::href_below(base, hit.path, hit.is_folder), hit.properties);
-    if (++added % 500 == 0) CO_CHECK(co_await response.flush());
+    CO_CHECK(co_await response.add(webdav::href_below(base, hit.path, hit.is_folder), hit.properties));
   }
   co_return co_await response.finish();
 }

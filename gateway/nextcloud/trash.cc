@@ -73,12 +73,13 @@ class TrashListing {
   task<Outcome<>> run() {
     const bool with_children = request_.head.get("depth") != "0";
     if (request_.arguments.size() == 1) {
-      response_.add(base_ + "/", {{"d:resourcetype", "<d:collection/>"}});
+      const Properties folder{{"d:resourcetype", "<d:collection/>"}};
+      CO_CHECK(co_await response_.add(base_ + "/", folder));
       const BranchVisitor visit = [this](const objects::Call& call, const Branch& branch) { return add_items(call, branch); };
       if (with_children) CO_CHECK(co_await for_each_branch(service_, request_, {}, "ListTrash", visit));
     } else {
       CO_TRY(const TrashItem item, co_await open_trash_item(service_, request_));
-      add(item.branch, item.entry, {});
+      CO_CHECK(co_await add(item.branch, item.entry, {}));
       if (with_children && item.entry.state().is_folder()) CO_CHECK(co_await add_contents(item));
     }
     co_return co_await response_.finish();
@@ -89,7 +90,7 @@ class TrashListing {
     objects::PageQuery query;
     do {
       CO_TRY(objects::EntryPage page, co_await service_.layer.trees.trash(call, query));
-      for (const objects::Entry& item : page.entries) add(branch, item, trash_name(branch, item));
+      for (const objects::Entry& item : page.entries) CO_CHECK(co_await add(branch, item, trash_name(branch, item)));
       query.token = std::move(page.next);
       if (!query.token.empty()) CO_CHECK(co_await response_.flush());
     } while (!query.token.empty());
@@ -104,7 +105,7 @@ class TrashListing {
       CO_TRY(objects::EntryPage page, co_await service_.layer.trees.children_with_deleted(request_, ref, query));
       for (const objects::Entry& child : page.entries) {
         if (!child.state().deleted() || files::deletion_of(child) != files::deletion_of(folder.entry)) continue;
-        add(folder.branch, child, child.state().name());
+        CO_CHECK(co_await add(folder.branch, child, child.state().name()));
       }
       query.token = std::move(page.next);
       if (!query.token.empty()) CO_CHECK(co_await response_.flush());
@@ -112,7 +113,7 @@ class TrashListing {
     co_return Outcome<>();
   }
 
-  void add(const Branch& branch, const objects::Entry& entry, std::string_view name) {
+  task<Outcome<>> add(const Branch& branch, const objects::Entry& entry, std::string_view name) {
     objects::SyncEntry item;
     item.entry = entry;
     item.tag = "deleted";
@@ -122,7 +123,7 @@ class TrashListing {
     properties.emplace_back("nc:trashbin-original-location", webdav::xml_text(branch.tree_path_of(entry.path())));
     properties.emplace_back("nc:trashbin-deletion-time", std::to_string(deleted / 1'000'000));
     properties.emplace_back("nc:has-preview", "false");
-    response_.add(webdav::href_below(base_, name, entry.state().is_folder()), properties);
+    return response_.add(webdav::href_below(base_, name, entry.state().is_folder()), properties);
   }
 
   const Service& service_;

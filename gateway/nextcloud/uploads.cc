@@ -140,12 +140,12 @@ task<Outcome<>> list_chunks(const Service& service, Request& request) {
   const std::string base = webdav::requested_href(request.head);
   Multistatus response(request, query);
   const Properties folder{{"d:resourcetype", "<d:collection/>"}};
-  response.add(webdav::href_below(base, "", true), folder);
+  CO_CHECK(co_await response.add(webdav::href_below(base, "", true), folder));
   if (depth != webdav::Depth::zero) {
     CO_TRY(const auto chunks, co_await read_chunks(service, request, staged));
     for (const metadata::Part& chunk : chunks) {
       const Properties file{{"d:resourcetype", ""}, {"d:getcontentlength", std::to_string(chunk.size())}};
-      response.add(webdav::href_below(base, chunk_name(chunk), false), file);
+      CO_CHECK(co_await response.add(webdav::href_below(base, chunk_name(chunk), false), file));
     }
   }
   co_return co_await response.finish();

@@ -8,6 +8,7 @@
 #include "gateway/files/files.h"
 #include "gateway/nextcloud/branches.h"
 #include "gateway/nextcloud/multistatus.h"
+#include "gateway/objects/page_memory.h"
 #include "gateway/objects/versions.h"
 #include "gateway/webdav/properties.h"
 
@@ -30,9 +31,12 @@ task<Outcome<FileHistory>> open_history(const Service& service, Request& request
   if (out.file.state().is_folder()) co_return out;
   const auto ref = objects::NodeRef::by_id(out.file.state().node());
   std::vector<objects::Entry> rows;
+  std::size_t bytes = 0;
   objects::PageQuery query;
   do {
     CO_TRY(objects::EntryPage page, co_await service.layer.trees.history(request, ref, query));
+    for (const objects::Entry& row : page.entries) bytes += objects::memory_of(row);
+    CO_CHECK(objects::count_kept_pages(request, bytes));
     std::ranges::move(page.entries, std::back_inserter(rows));
     out.file = std::move(page.subject);
     query.token = std::move(page.next);
@@ -60,15 +64,16 @@ task<Outcome<>> list_versions(const Service& service, Request& request) {
   CO_TRY(const FileHistory history, co_await open_history(service, request));
   const std::string base = webdav::requested_href(request.head);
   Multistatus response(request, query);
-  response.add(base + "/", {{"d:resourcetype", "<d:collection/>"}});
+  const Properties folder{{"d:resourcetype", "<d:collection/>"}};
+  CO_CHECK(co_await response.add(base + "/", folder));
   for (auto each = history.versions.rbegin(); each != history.versions.rend(); ++each) {
     const auto& [second, version] = *each;
-    response.add(webdav::href_below(base, std::to_string(second), false),
-                 {{"d:resourcetype", ""},
-                  {"d:getlastmodified", http_date(second * 1'000'000)},
-                  {"d:getetag", '"' + objects::etag_text(version) + '"'},
-                  {"d:getcontentlength", std::to_string(version.size())},
-                  {"d:getcontenttype", webdav::xml_text(webdav::content_type_of(version))}});
+    const Properties file{{"d:resourcetype", ""},
+                          {"d:getlastmodified", http_date(second * 1'000'000)},
+                          {"d:getetag", '"' + objects::etag_text(version) + '"'},
+                          {"d:getcontentlength", std::to_string(version.size())},
+                          {"d:getcontenttype", webdav::xml_text(webdav::content_type_of(version))}};
+    CO_CHECK(co_await response.add(webdav::href_below(base, std::to_string(second), false), file));
   }
   co_return co_await response.finish();
 }

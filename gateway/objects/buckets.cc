@@ -7,6 +7,7 @@
 #include "gateway/iam/record_names.h"
 #include "gateway/limits/limiter.h"
 #include "gateway/objects/disks/shares.h"
+#include "gateway/objects/page_memory.h"
 #include "gateway/objects/rules/bucket_rules.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/facts.h"
@@ -116,6 +117,13 @@ Outcome<std::string> account_of(const Backend& backend, const Call& call, const 
   if (call.identity->tenant == tenant) return call.identity->account;
   TRY(auto account, answered(call, backend.credentials.swift_account(tenant)));
   return std::move(account.tenant_id);
+}
+
+task<Outcome<std::vector<metadata::Bucket>>> read_buckets(const Backend& backend, const Call& call,
+                                                          const metadata::OwnedBucketsRequest& request) {
+  return read_counted(call, request.limit, [&]() -> task<Outcome<std::vector<metadata::Bucket>>> {
+    co_return answered(call, co_await backend.metadata.owned_buckets(call.context, request));
+  });
 }
 
 }  // namespace
@@ -241,7 +249,7 @@ task<Outcome<std::vector<metadata::Bucket>>> Buckets::list(const Call& call, con
   request.prefix = bucket_record(backend_.credentials, BucketName{request.owner, query.prefix});
   request.after = query.after;
   request.limit = query.limit;
-  co_return answered(call, co_await backend_.metadata.owned_buckets(call.context, std::move(request)));
+  co_return co_await read_buckets(backend_, call, request);
 }
 
 bool Buckets::lists_only_usable(const Call& call) const { return lists_only_usable_buckets(backend_, call); }
@@ -254,7 +262,7 @@ task<Outcome<std::vector<metadata::Bucket>>> Buckets::list_usable(const Call& ca
   request.limit = BucketQuery().limit;
   std::vector<metadata::Bucket> usable;
   for (bool more = true; more && usable.size() < query.limit;) {
-    CO_TRY(const auto page, answered(call, co_await backend_.metadata.owned_buckets(call.context, request)));
+    CO_TRY(const auto page, co_await read_buckets(backend_, call, request));
     more = page.size() == request.limit;
     for (const metadata::Bucket& bucket : page) {
       request.after = bucket.name();

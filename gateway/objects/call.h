@@ -15,6 +15,7 @@
 #include "common/context.h"
 #include "common/crypto/opaque_ids.h"
 #include "common/task.h"
+#include "gateway/http/response_memory.h"
 #include "gateway/iam/credentials.h"
 #include "gateway/iam/identity.h"
 #include "gateway/objects/bucket_access.h"
@@ -125,6 +126,7 @@ struct CallState {
   CallState() = default;
   limits::Permit* permit = nullptr;  // nullptr: unlimited
   bool began = false;                // it has its admission slot
+  http::ResponseHold page_memory;    // see page_memory.h
 
   // The last authorization in Call::bucket, if the dialect supplies all facts. The object's own ACL decides `undecided`.
   std::string_view granted_action;

@@ -74,6 +74,11 @@ void Envelope::attach(HttpCall& call) {
   call.received = call.state.rights_read = start_;
   call.version_ids = backend_.options.version_ids;
   call.state.permit = &permit_;
+  // A change reads pages for its own work, and must not stop halfway because listings hold the memory.
+  const std::string& method = call.head.method;
+  if (method == "GET" || method == "PROPFIND" || method == "SEARCH" || method == "REPORT") {
+    call.state.page_memory.set_account(limited_.response_account());
+  }
   audited_.follow(call);
 }
 

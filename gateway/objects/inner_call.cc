@@ -40,6 +40,7 @@ InnerCall::InnerCall(const Layer& layer, const Call& outer, Step step)
   state.session_token = outer.state.session_token;
   state.find_caller = outer.state.find_caller;
   state.rights_read = outer.state.rights_read;
+  state.page_memory.set_account(outer.state.page_memory.account());
   limited_by = outer.limited_by;
   service = outer.service;
   scope = outer.scope;

@@ -1,4 +1,5 @@
 // The operations of Objects that change nothing.
+#include "gateway/objects/page_memory.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/encrypted_data.h"
 #include "gateway/objects/rules/key_choice.h"
@@ -138,16 +139,18 @@ task<Outcome<metadata::ObjectPage>> Objects::list(const Call& call, metadata::Li
   request.bucket = call.bucket.record.id();
   if (request.reverse && is_disk(call.bucket.record)) co_return not_in_reverse();
   const TimePoint until = backend_.clock.now() + backend_.options.list_patience;
-  auto page = co_await read_listing(backend_, call, call.bucket, request);
+  const auto read = [&]() -> task<Outcome<metadata::ObjectPage>> {
+    co_return answered(call, co_await read_listing(backend_, call, call.bucket, request));
+  };
+  auto page = co_await read_counted(call, request.limit, read);
   while (page && page->broken_off) {
     if (may_break_off && backend_.clock.now() >= until) break;
     (request.reverse ? request.before : request.after) = std::move(page->last);
     request.broken_off = true;
-    page = co_await read_listing(backend_, call, call.bucket, request);
+    page = co_await read_counted(call, request.limit, read);
   }
-  if (!page) co_return failure(call, page.error());
-  hide_writers(call, page->objects);
-  co_return *std::move(page);
+  if (page) hide_writers(call, page->objects);
+  co_return page;
 }
 
 task<Outcome<metadata::VersionPage>> Objects::list_versions(const Call& call, metadata::ListVersionsRequest request) const {
@@ -163,7 +166,10 @@ task<Outcome<metadata::VersionPage>> Objects::list_versions(const Call& call, me
     if (!named && named.error().code != Errc::not_found) co_return failure(call, named.error());
     if (!named) request.version_marker = std::string(OpaqueIds::kBytes, '\xff');
   }
-  CO_TRY(auto page, answered(call, co_await read_listing(backend_, call, std::move(request))));
+  const auto read = [&]() -> task<Outcome<metadata::VersionPage>> {
+    co_return answered(call, co_await read_listing(backend_, call, request));
+  };
+  CO_TRY(auto page, co_await read_counted(call, request.limit, read));
   hide_writers(call, page.versions);
   co_return page;
 }

@@ -8,6 +8,7 @@
 #include "gateway/limits/limiter.h"
 #include "gateway/objects/disks/old_versions.h"
 #include "gateway/objects/disks/shares.h"
+#include "gateway/objects/page_memory.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/facts.h"
 #include "gateway/objects/rules/key_choice.h"
@@ -285,7 +286,8 @@ task<Outcome<metadata::PartPage>> Uploads::list_parts(const Call& call, const Up
   const VersionId current;
   CO_CHECK(co_await require(backend_, call, {"s3:ListMultipartUploadParts"}, upload.key, current));
   // An empty page still has to know that the upload exists.
-  CO_TRY(auto page, co_await find_part_page(backend_, call, upload, after, std::max<std::size_t>(limit, 1)));
+  const auto read = [&] { return find_part_page(backend_, call, upload, after, std::max<std::size_t>(limit, 1)); };
+  CO_TRY(auto page, co_await read_counted(call, limit, read));
   if (limit == 0) {
     page.parts.clear();
     page.truncated = false;
@@ -322,8 +324,11 @@ task<Outcome<metadata::UploadPage>> Uploads::list(const Call& call, metadata::Li
   CO_CHECK(require_of_bucket(backend_, call, "s3:ListBucketMultipartUploads"));
   if (request.limit == 0) co_return metadata::UploadPage();
   request.bucket = call.bucket.record.id();
-  if (call.bucket.share) co_return answered(call, co_await list_in_share(backend_, call, std::move(request)));
-  co_return answered(call, co_await backend_.metadata.list_uploads(call.context, std::move(request)));
+  const auto read = [&]() -> task<Outcome<metadata::UploadPage>> {
+    if (call.bucket.share) co_return answered(call, co_await list_in_share(backend_, call, request));
+    co_return answered(call, co_await backend_.metadata.list_uploads(call.context, request));
+  };
+  co_return co_await read_counted(call, request.limit, read);
 }
 
 }  // namespace gabion::gateway::objects

@@ -7,6 +7,7 @@
 
 #include "gateway/files/files.h"
 #include "gateway/webdav/conditions.h"
+#include "gateway/webdav/long_response.h"
 #include "gateway/webdav/properties.h"
 #include "gateway/webdav/share_names.h"
 
@@ -18,10 +19,11 @@ constexpr std::size_t kUnsentBytesMax = 128 * KiB;
 constexpr std::uint64_t kPatchAttempts = 50;  // while other clients change the file or its properties
 constexpr std::uint64_t kPatchPauseStepUs = 5'000;
 
-// The response to a PROPFIND. A short one has a length, and a long one is sent in chunks while it is written.
+// The response to a PROPFIND.
 class Multistatus {
  public:
-  Multistatus(Request& request, PropertyQuery query) : request_(request), query_(std::move(query)) {}
+  Multistatus(Request& request, PropertyQuery query)
+      : query_(std::move(query)), response_(request, std::string(kMultistatusStart), kUnsentBytesMax) {}
 
   const PropertyQuery& query() const { return query_; }
   bool shows_locks() const {
@@ -29,37 +31,16 @@ class Multistatus {
            std::ranges::any_of(query_.names, [](const XmlName& name) { return name.is_dav("lockdiscovery"); });
   }
 
-  task<Outcome<>> add(Description subject) {
-    append_description(unsent_, subject, query_);
-    if (unsent_.size() >= kUnsentBytesMax) CO_CHECK(co_await flush());
-    co_return Outcome<>();
+  task<Outcome<>> add(const Description& subject) {
+    append_description(response_.text(), subject, query_);
+    return response_.flush_if_full();
   }
 
-  task<Outcome<>> finish() {
-    unsent_ += kMultistatusEnd;
-    if (!request_.exchange.responded()) co_return co_await request_.respond_xml(207, std::move(unsent_));
-    CO_CHECK(co_await flush());
-    co_await request_.exchange.end_chunked();
-    co_return Outcome<>();
-  }
+  task<Outcome<>> finish() { return response_.finish(kMultistatusEnd); }
 
  private:
-  task<Outcome<>> flush() {
-    http::Exchange& exchange = request_.exchange;
-    Result<void> sent;
-    if (!exchange.responded()) {
-      unsent_.insert(0, kXmlDeclaration);
-      exchange.set_header("Content-Type", kXmlType);
-      sent = co_await exchange.begin_chunked(207);
-    }
-    if (sent) sent = co_await exchange.write(Bytes::copy_of(std::string_view(unsent_)));
-    unsent_.clear();
-    co_return sent ? Outcome<>() : Outcome<>(s3::to_s3(sent.error()));
-  }
-
-  Request& request_;
   const PropertyQuery query_;
-  std::string unsent_{kMultistatusStart};
+  LongResponse response_;
 };
 
 Description plain_folder(std::string href, std::string_view name, WallMicros modified) {
@@ -112,7 +93,7 @@ task<Outcome<>> list_above_disks(const Service& service, Request& request, Depth
   const std::string_view mount = kMountPath.substr(1);
   Description own = plain_folder(href_below(base, "", true), is_top ? "" : mount, now);
   own.space = co_await find_space(service, request, response);
-  CO_CHECK(co_await response.add(std::move(own)));
+  CO_CHECK(co_await response.add(own));
   if (depth == Depth::zero) co_return Outcome<>();
   if (is_top) co_return co_await response.add(plain_folder(href_below(base, mount, true), mount, now));
   const std::vector<std::string> names = service.share_names.assign(request, disks);
@@ -122,7 +103,7 @@ task<Outcome<>> list_above_disks(const Service& service, Request& request, Depth
     const std::string& segment = disks[i].share || is_finder ? names[i] : disks[i].name;
     Description root = plain_folder(href_below(base, segment, true), names[i], disks[i].record.created_us());
     root.lockable = true;
-    CO_CHECK(co_await response.add(std::move(root)));
+    CO_CHECK(co_await response.add(root));
   }
   co_return Outcome<>();
 }
@@ -141,7 +122,7 @@ task<Outcome<>> list_in_disk(const Service& service, Request& request, Depth dep
   if (resource.at.path.empty()) {
     CO_TRY(own.modified, co_await time_of_root(service, request));
   }
-  CO_CHECK(co_await response.add(std::move(own)));
+  CO_CHECK(co_await response.add(own));
   if (!resource.is_folder() || depth == Depth::zero) co_return Outcome<>();
   const auto folder = objects::NodeRef::by_path(resource.key());
   objects::PageQuery query("", kListedPerPage);
@@ -150,7 +131,7 @@ task<Outcome<>> list_in_disk(const Service& service, Request& request, Depth dep
     for (const objects::Entry& entry : page.entries) {
       Description child = describe(resource, base, entry, with_locks, now);
       if (entry.state().is_folder()) child.space = space;
-      CO_CHECK(co_await response.add(std::move(child)));
+      CO_CHECK(co_await response.add(child));
     }
     query.token = std::move(page.next);
   } while (!query.token.empty());

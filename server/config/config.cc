@@ -198,7 +198,7 @@ const std::array kOptions = {
            "memory that the node sizes itself for; 0: RAM or the cgroup's limit. Below 2 GiB, the default caches are smaller",
            Number{&Config::memory_total_bytes, Unit::bytes, 0, kAny}},
     Option{"memory.budget", "--memory", "GABION_MEMORY",
-           "memory for data in flight and parsed request bodies; 0: a quarter of memory.total. When it is "
+           "memory for data in flight, parsed request bodies and responses; 0: a quarter of memory.total. When it is "
            "exhausted, requests wait, then get 503 SlowDown",
            Number{&Config::memory_bytes, Unit::bytes, 0, kAny}},
     Option{"memory.wait", "--memory-wait", "GABION_MEMORY_WAIT", "how long a request waits for memory",

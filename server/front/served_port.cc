@@ -15,6 +15,7 @@ Result<void> ServedPort::start(gateway::http::Handler& handler, const std::share
   TRY(const net::ListenAddress address, listen_address(address_));
   gateway::http::ServerOptions options = http_options(needs_.config, kind_, address, tls);
   options.reserve_memory = needs_.reserve_memory;
+  options.responses = needs_.responses;
   if (needs_.refusals != nullptr) {
     options.on_refusal = [this](std::string_view peer, const gateway::http::Refusal& refusal) {
       gateway::audit::Event event;

@@ -17,6 +17,7 @@ class ServedPort {
     Rng& rng;
     MetricsRegistry& registry;
     gateway::http::ReserveMemory reserve_memory = nullptr;
+    gateway::http::ResponseBudget* responses = nullptr;
     gateway::audit::Refusals* refusals = nullptr;  // nullptr: there is no audit log
   };
   // Without an address the port has no metrics, and must not be started.

@@ -11,6 +11,7 @@
 #include "gateway/objects/disk_restore.h"
 #include "gateway/objects/disks/rules.h"
 #include "gateway/objects/inner_call.h"
+#include "gateway/objects/page_memory.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/renewal.h"
 
@@ -207,10 +208,13 @@ task<Outcome<ChangePage>> read_changes(const Backend& backend, const Call& call,
   metadata::TreeRequest request = tree_request(call.bucket, metadata::TREE_CHANGES);
   *request.mutable_after() = *after;
   request.set_limit(static_cast<std::uint32_t>(std::min(limit, kEntriesPerPageMax)));
-  auto read = co_await backend.metadata.tree(call.context, std::move(request));
-  // The cursor is from a history that the cluster no longer has.
-  if (!read && read.error().code == Errc::conflict) co_return Failure(kForeignCursor);
-  CO_TRY(auto page, answered(call, std::move(read)));
+  const auto read = [&]() -> task<Outcome<metadata::TreePage>> {
+    auto found = co_await backend.metadata.tree(call.context, request);
+    // The cursor is from a history that the cluster no longer has.
+    if (!found && found.error().code == Errc::conflict) co_return Failure(kForeignCursor);
+    co_return answered(call, std::move(found));
+  };
+  CO_TRY(auto page, co_await read_counted(call, request.limit(), read));
   if (!equal_in_constant_time(cursor, cursor_text(call, page, *after))) co_return Failure(kForeignCursor);
   if (after->number() < page.trimmed()) co_return Failure(kCursorExpired);
   if (shows_destruction(page)) co_return Failure(kNoSuchDisk);

@@ -8,6 +8,7 @@
 #include "gateway/objects/disk_restore.h"
 #include "gateway/objects/disks/rules.h"
 #include "gateway/objects/disks/shares.h"
+#include "gateway/objects/page_memory.h"
 #include "gateway/objects/rules/access.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/renewal.h"
@@ -65,6 +66,12 @@ task<Outcome<EntryPage>> page_of_node(const Backend& backend, const Call& call, 
   co_return out;
 }
 
+task<Outcome<metadata::TreePage>> read_disk_page(const Backend& backend, const Call& call, const metadata::TreeRequest& request) {
+  return read_counted(call, request.limit(), [&]() -> task<Outcome<metadata::TreePage>> {
+    co_return answered(call, co_await backend.metadata.tree(call.context, request));
+  });
+}
+
 // The metadata looks at a bounded number of rows for each read. What is in a folder that the caller may not list is left out.
 task<Outcome<EntryPage>> scan_disk(const Backend& backend, const Call& call, metadata::TreeRequest request,
                                    const PageQuery& query, std::string_view action) {
@@ -72,10 +79,13 @@ task<Outcome<EntryPage>> scan_disk(const Backend& backend, const Call& call, met
   CO_CHECK(set_page(call, query, request));
   const TimePoint until = backend.clock.now() + kScanPatience;
   EntryPage out;
+  std::size_t bytes = 0;
   for (;;) {
-    CO_TRY(auto page, answered(call, co_await backend.metadata.tree(call.context, request)));
+    CO_TRY(auto page, co_await read_disk_page(backend, call, request));
+    bytes += size_of(page).bytes;
     const auto found = static_cast<std::uint32_t>(page.entries_size());
     add_page(call, page, out);
+    CO_CHECK(count_kept_pages(call, bytes));
     if (!page.has_next() || found >= request.limit() || backend.clock.now() >= until) break;
     request.set_limit(request.limit() - found);
     *request.mutable_after() = page.next();
@@ -86,10 +96,8 @@ task<Outcome<EntryPage>> scan_disk(const Backend& backend, const Call& call, met
   co_return out;
 }
 
-}  // namespace
-
-task<Outcome<metadata::TreePage>> read_node(const Backend& backend, const Call& call, const NodeRef& ref,
-                                            metadata::TreeRequest request, std::string_view action) {
+task<Outcome<metadata::TreePage>> read_authorized_node(const Backend& backend, const Call& call, const NodeRef& ref,
+                                                       metadata::TreeRequest request, std::string_view action) {
   CO_CHECK(co_await renew_rights(backend, call));
   const bool only_finds = request.read() == metadata::TREE_FIND;
   if (ref.node) request.set_node(*ref.node);
@@ -108,6 +116,17 @@ task<Outcome<metadata::TreePage>> read_node(const Backend& backend, const Call& 
                            authorize_tagged(backend, call, call.bucket, "s3:GetObject", found.path(), found.version().tags()));
   if (!is_allowed) co_return Failure(s3::kAccessDenied);
   co_return *std::move(page);
+}
+
+}  // namespace
+
+task<Outcome<metadata::TreePage>> read_node(const Backend& backend, const Call& call, const NodeRef& ref,
+                                            metadata::TreeRequest request, std::string_view action) {
+  if (request.read() == metadata::TREE_FIND) return read_authorized_node(backend, call, ref, std::move(request), action);
+  const std::size_t entries = request.limit();
+  return read_counted(call, entries, [&backend, &call, &ref, action, kept = std::move(request)] {
+    return read_authorized_node(backend, call, ref, kept, action);
+  });
 }
 
 task<Outcome<Entry>> Trees::find(const Call& call, const NodeRef& ref) const {
@@ -135,7 +154,7 @@ task<Outcome<EntryPage>> Trees::nodes(const Call& call, const PageQuery& query) 
   EntryPage out;
   // Before the nodes, so that no change falls between the two.
   CO_TRY(out.cursor, co_await cursor_at(call, std::nullopt));
-  CO_TRY(auto page, answered(call, co_await backend_.metadata.tree(call.context, std::move(request))));
+  CO_TRY(auto page, co_await read_disk_page(backend_, call, request));
   add_page(call, page, out);
   co_return out;
 }

@@ -31,6 +31,12 @@ task<Result<void>> LimitedExchange::reserve_memory(http::BodyMemoryUse use, std:
   co_return reserved;
 }
 
+// The client may take long to read a large body, and the request has no more work to do.
+task<Result<void>> LimitedExchange::respond(int status, std::string body) {
+  if (body.size() >= kLargePiece) permit_.rest();
+  return inner_.respond(status, std::move(body));
+}
+
 task<Result<void>> LimitedExchange::write(Bytes piece) {
   const bool paid = permit_.has_bandwidth(Direction::out);
   const std::size_t most = paid ? kPiece : permit_.is_shared() ? kSharedPiece : piece.size();

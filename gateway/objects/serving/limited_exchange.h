@@ -15,6 +15,7 @@ class LimitedExchange final : public http::RelayedExchange {
 
   task<Result<ByteView>> read_body() override;
   task<Result<void>> reserve_memory(http::BodyMemoryUse use, std::size_t bytes) override;
+  task<Result<void>> respond(int status, std::string body) override;
   task<Result<void>> write(Bytes piece) override;
 
  private:

@@ -59,6 +59,7 @@ class Subrequest final : public http::Exchange {
   task<Result<void>> reserve_memory(http::BodyMemoryUse use, std::size_t bytes) override {
     return parent_.reserve_memory(use, bytes);
   }
+  http::ResponseAccount* response_account() override { return parent_.response_account(); }
   const std::vector<http::Header>& trailers() const override { return no_trailers_; }
   void set_header(std::string_view name, std::string_view value) override;
   task<Result<void>> respond(int status, std::string body) override;

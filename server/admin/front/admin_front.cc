@@ -9,6 +9,7 @@
 #include "common/text.h"
 #include "gateway/aws/claimed_key.h"
 #include "gateway/http/parsed_body.h"
+#include "gateway/http/response_memory.h"
 #include "gateway/iam_api/authorize.h"
 #include "gateway/iam_api/facts.h"
 #include "server/admin/accounts/accounts_api.h"
@@ -81,13 +82,19 @@ AdminAnswer denied(const Error& why) {
 
 // Without its last chunk, a client sees that the response is incomplete.
 task<Result<void>> send_streamed(gateway::http::Exchange& exchange, AdminAnswer answer) {
+  gateway::http::ResponseHold hold(exchange.response_account());
+  if (!hold.resize(answer.body.size())) {
+    answer = admin_error(Error(Errc::exhausted, "the memory for responses is used up; try again later"));
+    co_return co_await exchange.respond(answer.status, std::move(answer.body));
+  }
   CO_CHECK(co_await exchange.begin_chunked(answer.status));
   for (std::string piece = std::move(answer.body);;) {
-    CO_CHECK(co_await exchange.write(Bytes::copy_of(as_bytes(piece))));
+    CO_CHECK(co_await exchange.write(Bytes::unowned(as_bytes(piece))));
     if (answer.rest->ended()) co_return co_await exchange.end_chunked();
     auto next = co_await answer.rest->next();
     if (!next) LOG(warn, "admin", "a response is cut short", field("error", next.error().message));
     CO_TRY(piece, std::move(next));
+    CO_CHECK(co_await hold.wait_to_grow(piece.size(), gateway::http::ResponseUse::page));
   }
 }
 
@@ -156,6 +163,8 @@ task<Result<std::string>> AdminFront::admitted(gateway::http::Exchange& exchange
   if (who->anonymous) co_return Error(Errc::denied, "the request is not signed");
   exchange.set_tenant(who->identity->tenant);
   CO_CHECK(co_await authorize(exchange, *who));
+  const bool is_operator = who->identity->operates || !who->identity->admin_permissions.empty();
+  if (is_operator && exchange.response_account() != nullptr) exchange.response_account()->set_operator();
   if (who->presigned || who->payload != gateway::s3::PayloadMode::signed_hash) {
     co_return Error(Errc::denied, "the admin API requires a signature in the headers that covers the body's hash");
   }

@@ -1,0 +1,85 @@
+#include "gateway/objects/page_memory.h"
+
+#include <concepts>
+
+#include "gateway/limits/limiter.h"
+#include "metadata/metadata.h"
+#include "metadata/tree.pb.h"
+
+namespace gabion::gateway::objects {
+namespace {
+
+constexpr std::size_t kEstimatedEntryBytes = 2 * KiB;
+// Enough for 10,000 ordinary keys. A higher estimate would let too few small listings run at once.
+constexpr std::size_t kEstimatedPageBytesMax = 5 * MiB;
+// A parsed message with its submessages and strings, beyond its encoded size.
+constexpr std::size_t kParsedMessageBytes = 768;
+
+Failure no_response_memory() { return {s3::kSlowDown, "The server has no memory for this response now. Try again later."}; }
+
+std::size_t entry_bytes(const std::string& name) { return sizeof(name) + name.size(); }
+
+template <std::derived_from<metadata::ListedObject> Listed>
+std::size_t entry_bytes(const Listed& object) {
+  const std::size_t link = object.link ? memory_of(*object.link) : 0;
+  return sizeof(object) + object.key.size() + object.etag.size() + object.content_type.size() + link;
+}
+
+std::size_t entry_bytes(const google::protobuf::MessageLite& message) { return memory_of(message); }
+
+template <class Entries>
+std::size_t bytes_of_entries(const Entries& entries) {
+  std::size_t bytes = 0;
+  for (const auto& entry : entries) bytes += entry_bytes(entry);
+  return bytes;
+}
+
+}  // namespace
+
+task<Outcome<>> reserve_for_response(const Call& call, http::ResponseHold& hold, std::size_t bytes, http::ResponseUse use) {
+  if (bytes <= hold.bytes() || hold.resize(bytes, use)) co_return Outcome<>();
+  limits::Permit* const permit = call.state.permit;
+  if (permit != nullptr) permit->rest();
+  const auto grown = co_await hold.wait_to_grow(bytes, use);
+  if (permit != nullptr) permit->go_on();
+  if (!grown) co_return no_response_memory();
+  co_return Outcome<>();
+}
+
+task<Outcome<>> reserve_entries(const Call& call, std::size_t entries) {
+  return reserve_for_response(call, call.state.page_memory, std::min(entries * kEstimatedEntryBytes, kEstimatedPageBytesMax));
+}
+
+Outcome<> count_for_response(http::ResponseHold& hold, std::size_t bytes) {
+  if (!hold.resize(bytes)) return no_response_memory();
+  return {};
+}
+
+Outcome<> count_kept_pages(const Call& call, std::size_t bytes) {
+  return count_for_response(call.state.page_memory, std::max(bytes, call.state.page_memory.bytes()));
+}
+
+std::size_t memory_of(const google::protobuf::MessageLite& entry) { return kParsedMessageBytes + entry.ByteSizeLong(); }
+
+PageSize size_of(const metadata::ObjectPage& page) {
+  return {bytes_of_entries(page.objects) + bytes_of_entries(page.common_prefixes), page.truncated};
+}
+
+PageSize size_of(const metadata::VersionPage& page) {
+  return {bytes_of_entries(page.versions) + bytes_of_entries(page.common_prefixes), page.truncated};
+}
+
+PageSize size_of(const metadata::UploadPage& page) {
+  return {bytes_of_entries(page.uploads) + bytes_of_entries(page.common_prefixes), page.truncated};
+}
+
+PageSize size_of(const metadata::PartPage& page) { return {bytes_of_entries(page.parts), page.truncated}; }
+
+// The change feed always has a next position, and an idle long poll must hold nothing.
+PageSize size_of(const metadata::TreePage& page) {
+  return {bytes_of_entries(page.entries()) + bytes_of_entries(page.changes()), page.has_next() && page.entries_size() != 0};
+}
+
+PageSize size_of(const std::vector<metadata::Bucket>& page) { return {bytes_of_entries(page)}; }
+
+}  // namespace gabion::gateway::objects
