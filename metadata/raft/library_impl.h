@@ -75,7 +75,7 @@ struct Library::Impl {
   bool has_lost_log(NodeId from, const Message& message);
   void note_term(std::uint64_t index, std::uint64_t term);  // of the log's last entry
   std::optional<std::uint64_t> contradiction(const Message& message) const;
-  bool needs_snapshot(const Message& announcement) const;
+  bool needs_snapshot(const Message& announcement);
   bool expected(NodeId from, const Message& message) const;
   void receive_entries(NodeId from, const Message& message);
   void receive_entries(NodeId from, const Message& message, std::size_t begin, std::size_t end);

@@ -381,7 +381,7 @@ std::optional<std::uint64_t> Library::Impl::contradiction(const Message& message
 }
 
 // Whether the library would replace the log by the snapshot.
-bool Library::Impl::needs_snapshot(const Message& announcement) const {
+bool Library::Impl::needs_snapshot(const Message& announcement) {
   const std::uint64_t index = announcement.last_index;
   if (announcement.term < raft.current_term || (snapshot && snapshot->index >= index)) return false;
   const auto later = terms.upper_bound(index);
