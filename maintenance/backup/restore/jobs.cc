@@ -60,13 +60,13 @@ task<Result<Job>> Jobs::find(Context ctx, std::uint64_t id) {
   co_return std::move(stored.front().value);
 }
 
-task<Result<Job>> Jobs::add(Context ctx, Job job, const std::vector<Job>& known) {
+task<Result<std::optional<Job>>> Jobs::add(Context ctx, Job job, const std::vector<Job>& known) {
   job.set_id(known.empty() ? 1 : known.back().id() + 1);
   job.set_started_us(services_.clock.wall());
   const auto written = co_await records_.replace(ctx, job_record(job.id()), 0, job.SerializeAsString());
-  if (written) co_return job;
+  if (written) co_return std::optional(std::move(job));
   if (written.error().code != Errc::conflict) co_return written.error();
-  co_return Error(Errc::conflict, "another restore was started at the same moment; try again");
+  co_return std::optional<Job>();
 }
 
 task<Result<Job>> Jobs::change(Context ctx, std::uint64_t id, Edit edit) {

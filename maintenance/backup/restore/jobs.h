@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -38,8 +39,8 @@ class Jobs {
 
   task<Result<std::vector<Job>>> list(Context ctx);  // by id
   task<Result<Job>> find(Context ctx, std::uint64_t id);
-  // Gives it the id after those of `known`, which list() returned. conflict: another job was added since.
-  task<Result<Job>> add(Context ctx, Job job, const std::vector<Job>& known);
+  // Gives it the id after those of `known`, which list() returned. Nothing: another job was added since.
+  task<Result<std::optional<Job>>> add(Context ctx, Job job, const std::vector<Job>& known);
   // `edit` may be called several times. Its error changes nothing.
   using Edit = std::function<Result<void>(Job&)>;
   task<Result<Job>> change(Context ctx, std::uint64_t id, Edit edit);

@@ -119,9 +119,8 @@ Restores::Restores(Services services, WallMicros day)
 
 // --- Operators ---
 
-task<Result<Job>> Restores::begin(Job job, const std::vector<Job>& known) {
+task<Result<std::optional<Job>>> Restores::begin(Job job, const std::vector<Job>& known) {
   const auto runs = [](const Job& each) { return each.state() == STATE_RUNNING; };
-  Result<Job> begun = Error(Errc::conflict, fmt::format("{} restores are running; wait for one to end", kRunningJobsMax));
   const Jobs::Edit repeat = [&](Job& stored) -> Result<void> {
     // A running job takes a location that is given again: it may be on another node, or have new credentials.
     if (stored.state() == STATE_DONE || (runs(stored) && (!job.has_location() || stored.has_ended_as()))) return {};
@@ -137,18 +136,20 @@ task<Result<Job>> Restores::begin(Job job, const std::vector<Job>& known) {
     run_again(stored, services_.self);
     return {};
   };
+  std::optional<Job> begun;
   if (job.id() != 0) {
-    begun = co_await jobs_.change(services_.soon(), job.id(), repeat);
+    CO_TRY(begun, co_await jobs_.change(services_.soon(), job.id(), repeat));
   } else if (std::ranges::count_if(known, runs) < kRunningJobsMax) {
     run_again(job, services_.self);
-    begun = co_await jobs_.add(services_.soon(), std::move(job), known);
+    CO_TRY(begun, co_await jobs_.add(services_.soon(), std::move(job), known));
+  } else {
+    co_return Error(Errc::conflict, fmt::format("{} restores are running; wait for one to end", kRunningJobsMax));
   }
   runner_.wake();
   co_return begun;
 }
 
 task<Result<Plan>> Restores::restore(Wish wish, bool confirmed) {
-  CO_TRY(const std::vector<Job> known, co_await jobs_.list(services_.soon()));
   remotes::Holds& holds = services_.remotes.places().ownership().holds();
   CO_TRY(const bool rehearses, co_await holds.is_rehearsal(services_.soon()));
   if (rehearses && !wish.rehearsal && wish.backup.empty()) {
@@ -156,22 +157,30 @@ task<Result<Plan>> Restores::restore(Wish wish, bool confirmed) {
                     "this cluster stays a rehearsal: add --rehearsal, or start on empty drives for a real recovery");
   }
   const bool begins_rehearsal = wish.rehearsal && !rehearses;
-  CO_TRY(Plan plan, co_await plan_restore(services_, std::move(wish), known));
-  if (begins_rehearsal && (plan.job.merges() || plan.job.id() != 0)) {
-    co_return Error(Errc::denied, "a rehearsal needs an empty cluster, because the cluster stays one for good");
+  for (;;) {
+    CO_TRY(const std::vector<Job> known, co_await jobs_.list(services_.soon()));
+    CO_TRY(Plan plan, co_await plan_restore(services_, wish, known));
+    if (begins_rehearsal && (plan.job.merges() || plan.job.id() != 0)) {
+      co_return Error(Errc::denied, "a rehearsal needs an empty cluster, because the cluster stays one for good");
+    }
+    if (!plan.question.empty() && !confirmed) co_return plan;
+    plan.question.clear();
+    if (begins_rehearsal && !plan.job.dry_run()) CO_CHECK(co_await holds.declare_rehearsal(services_.soon()));
+    CO_TRY(std::optional<Job> begun, co_await begin(std::move(plan.job), known));
+    if (!begun) continue;
+    plan.job = *std::move(begun);
+    co_return plan;
   }
-  if (!plan.question.empty() && !confirmed) co_return plan;
-  plan.question.clear();
-  if (begins_rehearsal && !plan.job.dry_run()) CO_CHECK(co_await holds.declare_rehearsal(services_.soon()));
-  CO_TRY(plan.job, co_await begin(std::move(plan.job), known));
-  co_return plan;
 }
 
 task<Result<Job>> Restores::drill(std::string backup) {
-  CO_TRY(const std::vector<Job> known, co_await jobs_.list(services_.soon()));
-  CO_TRY(Plan plan, co_await plan_drill(services_, std::move(backup), known));
-  if (plan.job.id() != 0) co_return plan.job;
-  co_return co_await begin(std::move(plan.job), known);
+  for (;;) {
+    CO_TRY(const std::vector<Job> known, co_await jobs_.list(services_.soon()));
+    CO_TRY(Plan plan, co_await plan_drill(services_, backup, known));
+    if (plan.job.id() != 0) co_return plan.job;
+    CO_TRY(std::optional<Job> begun, co_await begin(std::move(plan.job), known));
+    if (begun) co_return *std::move(begun);
+  }
 }
 
 task<Result<Job>> Restores::cancel(std::uint64_t id) {
@@ -263,7 +272,7 @@ task<Result<void>> Restores::schedule_drills(const std::vector<Job>& known) {
       continue;
     CO_TRY(const std::string held, co_await services_.backups.places().ownership().refusal(ctx, place_of(definition)));
     if (!held.empty()) continue;
-    // One at a time. If another node has started one since `known` was read, this fails with conflict.
+    // One at a time. If another node has started one since `known` was read, this starts none.
     CO_TRY(Plan plan, co_await plan_drill(services_, definition.name(), known));
     if (plan.job.id() != 0) continue;
     const auto begun = co_await begin(std::move(plan.job), known);

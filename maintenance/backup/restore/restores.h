@@ -33,7 +33,8 @@ class Restores {
   task<Result<void>> reseal(Context ctx);
 
  private:
-  task<Result<Job>> begin(Job job, const std::vector<Job>& known);
+  // Nothing: another job was added since `known` was read, so this one must be planned again.
+  task<Result<std::optional<Job>>> begin(Job job, const std::vector<Job>& known);
   task<Result<gabion::jobs::JobRunner::Names>> list_running(Context ctx);
   task<Result<void>> schedule_drills(const std::vector<Job>& known);
 

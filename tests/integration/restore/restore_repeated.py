@@ -2,9 +2,10 @@
 Arguments: the cases to run; by default all."""
 
 import sys
+from concurrent.futures import ThreadPoolExecutor
 
 from backed_up_site import AFTER, GOOD, LATER, change, left_out, run_sites
-from disaster import flush, moment
+from disaster import flush, moment, restore
 from operator_cli import admin
 from outcome import check, check_equal, run_test
 from trio import Snapshot
@@ -110,7 +111,18 @@ def dry_run_knows_the_history(site):
     site.check_settled({"file": b"good"})
 
 
+def several_start_at_once(site):
+    site.disk.fill(GOOD)
+    then = site.point()
+
+    def copy(number):
+        return restore(site.server, "--tenant", "acme", "--bucket", "team", "--to", f"copy-{number}", "--at", then)["name"]
+
+    with ThreadPoolExecutor(6) as pool:
+        check_equal(len(set(pool.map(copy, range(6)))), 6, "the number of jobs")
+
+
 CASES = (false_alarm, prefix_after_a_recovery, prefix_after_a_snapshot, restore_in_place_is_undone, time_after_the_last_change,
-         dry_run_knows_the_history)
+         dry_run_knows_the_history, several_start_at_once)
 
 run_test(lambda directory: run_sites(directory, CASES, sys.argv[1:], ["--lifecycle-interval", "1"]))
