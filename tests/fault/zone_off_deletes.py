@@ -18,15 +18,15 @@ def used_by_node(server):
     """In units of a kept object's share of a zone."""
     used = {}
     for drive in admin_json(server, "drive", "ls")["items"]:
-        used[drive["node"]] = used.get(drive["node"], 0) + drive["usedBytes"]
+        used[drive["node"]] = used.get(drive["node"], 0) + (drive["usedBytes"] or 0)
     return {node: round(size / (len(DATA) / 2)) for node, size in used.items()}
 
 
 def body(directory):
     listen = ["--cluster-listen", f"127.0.0.1:{free_port()}"]
-    first = Server(directory / "n1", drives=2, arguments=[*listen, *options("zone-a")]).start()
-    second = joiner(first, directory / "n2", 2, *options("zone-b")).start()
-    joiner(first, directory / "n3", 2, *options("zone-c")).start()
+    first = Server(directory / "n1", drives=3, arguments=[*listen, *options("zone-a")]).start()
+    second = joiner(first, directory / "n2", 3, *options("zone-b")).start()
+    joiner(first, directory / "n3", 3, *options("zone-c")).start()
     wait_settled(first, lambda status: status["storageClass"] == "4+2" and status["redundancy"]["rule"]["met"])
     client = second.s3()
     check(client.create_bucket("data").ok, "cannot create a bucket")
