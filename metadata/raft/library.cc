@@ -182,13 +182,8 @@ void Library::restart_timer() {
   if (!leads()) impl_->raft.election_timer_start = impl_->io.time(&impl_->io);
 }
 
-// As an answer that confirms no entry.
 void Library::note_contact(NodeId member) {
-  if (!leads()) return;
-  Message answer;
-  answer.kind = Message::Kind::append_result;
-  answer.term = term();
-  impl_->receive_other(member, answer);
+  if (leads()) impl_->receive_other(member, impl_->empty_answer());
 }
 
 Result<std::uint64_t> Library::propose(std::string_view data) {

@@ -79,6 +79,7 @@ struct Library::Impl {
   bool expected(NodeId from, const Message& message) const;
   void receive_entries(NodeId from, const Message& message);
   void receive_entries(NodeId from, const Message& message, std::size_t begin, std::size_t end);
+  Message empty_answer() const;
   void receive_heartbeat(NodeId from, std::uint64_t term);
   void receive_vote_request(NodeId from, const Message& message);
   void receive_other(NodeId from, const Message& message);

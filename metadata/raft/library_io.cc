@@ -370,7 +370,7 @@ void Library::Impl::note_term(std::uint64_t index, std::uint64_t term) {
 
 // The first index at which a current leader's message differs from a committed entry.
 std::optional<std::uint64_t> Library::Impl::contradiction(const Message& message) const {
-  if (message.term < raft.current_term || terms.empty()) return std::nullopt;
+  if (terms.empty()) return std::nullopt;
   for (std::size_t i = 0; i <= message.entries.size() && message.previous_index + i <= raft.commit_index; ++i) {
     const std::uint64_t index = message.previous_index + i, term = i == 0 ? message.previous_term : message.entries[i - 1].term;
     const auto later = terms.upper_bound(index);
@@ -383,7 +383,7 @@ std::optional<std::uint64_t> Library::Impl::contradiction(const Message& message
 // Whether the library would replace the log by the snapshot.
 bool Library::Impl::needs_snapshot(const Message& announcement) {
   const std::uint64_t index = announcement.last_index;
-  if (announcement.term < raft.current_term || (snapshot && snapshot->index >= index)) return false;
+  if (snapshot && snapshot->index >= index) return false;
   const auto later = terms.upper_bound(index);
   return index > raft_last_index(&raft) || later == terms.begin() || std::prev(later)->second != announcement.last_term;
 }
@@ -418,6 +418,8 @@ void Library::receive(NodeId from, const Message& message) {
   }
   if (impl_->is_late_answer(message)) impl_->timeout.note_late_answer(message.term, impl_->host.now());
   if (!impl_->expected(from, message)) return;
+  const bool is_from_leader = message.kind == Message::Kind::append_entries || message.kind == Message::Kind::install_snapshot;
+  if (is_from_leader && message.term < term()) return impl_->host.send(from, impl_->empty_answer());
   const bool installs = message.kind == Message::Kind::install_snapshot && impl_->needs_snapshot(message);
   if (installs && !impl_->host.has_state_for(from, message)) impl_->receive_heartbeat(from, message.term);
   else if (message.kind == Message::Kind::vote) impl_->receive_vote_request(from, message);
@@ -459,6 +461,14 @@ void Library::Impl::receive_entries(NodeId from, const Message& message, std::si
   in.append_entries.n_entries = static_cast<unsigned>(end - begin);
   in.append_entries.entries = to_library(message.entries, begin, end);
   hand_in(in, from);
+}
+
+// It has the current term, and confirms no entry.
+Message Library::Impl::empty_answer() const {
+  Message answer;
+  answer.kind = Message::Kind::append_result;
+  answer.term = raft.current_term;
+  return answer;
 }
 
 // Makes `from` the known leader, and answers it without confirming any entry.

@@ -223,6 +223,19 @@ TEST_CASE("a standby that has missed its promotion votes once the leader is lost
   CHECK(bench->members() == members);
 }
 
+TEST_CASE("the answer to a leader of an earlier term confirms no entry, as that node may lead again") {
+  Bench bench(Bench::founded(voters({kSelf, kLeader, kOther})));
+  bench.entries(kLeader, 4, 1, 1, {command(4)});
+  bench.persist();
+  bench.sent.clear();
+  SECTION("an announcement") { bench->receive(kLeader, announcement()); }
+  SECTION("entries from the beginning") { bench.entries(kLeader, 3, 0, 0, {}); }
+  const auto answers = bench.take_sent(Kind::append_result);
+  REQUIRE(answers.size() == 1);
+  CHECK(answers[0].term == 4);
+  CHECK(answers[0].last_index == 0);
+}
+
 TEST_CASE("one state is installed at a time") {
   Bench bench(Bench::founded(voters({kSelf, kLeader, kOther})));
   bench.state_index = 50;
