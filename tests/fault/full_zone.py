@@ -85,7 +85,7 @@ def follow_advice(first):
 def body(directory):
     if not can_mount(directory):
         return
-    with small_drives(directory / "small", (100, 200)) as small:
+    with small_drives(directory / "small", (260, 300, 400)) as small:
         arguments = ["--cluster-listen", f"127.0.0.1:{free_port()}", "--domain-path", "zone-a"]
         first = Server(directory / "n1", drives=3, arguments=arguments).start()
         second = joiner(first, directory / "n2", 3, "--domain-path", "zone-b").start()

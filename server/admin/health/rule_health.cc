@@ -105,16 +105,29 @@ void voters_below_rule(const ClusterView& view, std::vector<Problem>& out) {
 
 double free_share(const DriveView& drive) { return static_cast<double>(drive.available) / static_cast<double>(drive.capacity); }
 
-// Indexed like Ring::drives().
-std::vector<ring::DriveSpace> drive_spaces(const ClusterView& view, bool counts_nearly_full) {
-  std::map<DriveId, ring::DriveSpace> up;
+// Indexed like Ring::drives(). With `nearly`, all drives of a nearly full domain count as full.
+std::vector<ring::DriveSpace> drive_spaces(const ClusterView& view, bool nearly) {
+  const ring::Ring& current = view.stored.rings.front();
+  const ring::Domains domains(current.drives());
+  const auto domain_of = [&](std::size_t drive) {
+    return domains.of(static_cast<ring::DriveIndex>(drive), view.stored.levels.rule);
+  };
+  std::map<DriveId, const DriveView*> up;
   for (const DriveView& drive : view.drives) {
-    const bool is_full = drive.full || (counts_nearly_full && drive.known() && free_share(drive) <= kNearlyFullDomainFree);
-    if (drive.up && !drive.out) up[drive.id] = is_full ? ring::DriveSpace::full : ring::DriveSpace::free;
+    if (drive.up && !drive.out) up[drive.id] = &drive;
   }
-  std::vector<ring::DriveSpace> out;
-  for (const ring::Drive& drive : view.stored.rings.front().drives()) {
-    out.push_back(up.contains(drive.id) ? up.at(drive.id) : ring::DriveSpace::down);
+  std::vector<ring::DriveSpace> out(current.drives().size(), ring::DriveSpace::down);
+  std::map<std::size_t, double> spare;  // by domain: the free bytes beyond those that are left when it is nearly full
+  for (std::size_t index = 0; index < out.size(); ++index) {
+    const auto found = up.find(current.drives()[index].id);
+    if (found == up.end()) continue;
+    const DriveView& drive = *found->second;
+    out[index] = drive.full ? ring::DriveSpace::full : ring::DriveSpace::free;
+    if (drive.draining) continue;
+    spare[domain_of(index)] += static_cast<double>(drive.available) - kNearlyFullDomainFree * static_cast<double>(drive.capacity);
+  }
+  for (std::size_t index = 0; nearly && index < out.size(); ++index) {
+    if (out[index] == ring::DriveSpace::free && spare[domain_of(index)] < 0) out[index] = ring::DriveSpace::full;
   }
   return out;
 }
