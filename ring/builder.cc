@@ -7,6 +7,7 @@
 #include "common/check.h"
 #include "ring/bounds.h"
 #include "ring/carry_over.h"
+#include "ring/devices.h"
 #include "ring/exchanges.h"
 #include "ring/limits.h"
 #include "ring/mix.h"
@@ -157,13 +158,8 @@ std::vector<DriveIndex> put_in_order(const Tree& tree, unsigned width,
   return table;
 }
 
-}  // namespace
-
-Result<Ring> build(const Ring& previous, std::vector<Drive> drives, unsigned width, unsigned partition_bits) {
-  return build(previous, std::move(drives), width, partition_bits, {});
-}
-
-Result<Ring> build(const Ring& previous, std::vector<Drive> drives, unsigned width, unsigned partition_bits, const Goals& goals) {
+Result<Ring> build_by_domains(const Ring& previous, std::vector<Drive> drives, unsigned width, unsigned partition_bits,
+                              const Goals& goals) {
   TRY_OK(check_shape(width, partition_bits));
   if (previous.width() != 0 && partition_bits < previous.partition_bits()) {
     return Error(Errc::invalid, fmt::format("a ring of 2^{} partitions cannot shrink to 2^{}",
@@ -182,6 +178,22 @@ Result<Ring> build(const Ring& previous, std::vector<Drive> drives, unsigned wid
   Exchanges(tree, partitions, width, old_table, members).run();
   std::vector<DriveIndex> table = put_in_order(tree, width, old_table, members);
   return Ring(previous.epoch() + 1, partition_bits, width, std::move(drives), std::move(table));
+}
+
+}  // namespace
+
+Result<Ring> build(const Ring& previous, std::vector<Drive> drives, unsigned width, unsigned partition_bits) {
+  return build(previous, std::move(drives), width, partition_bits, {});
+}
+
+// Spreading overrides the weights and moves data, so devices count only where that protects better.
+Result<Ring> build(const Ring& previous, std::vector<Drive> drives, unsigned width, unsigned partition_bits, const Goals& goals) {
+  TRY(Ring plain, build_by_domains(previous, std::move(drives), width, partition_bits, goals));
+  const Goals deeper = device_goals(plain, goals);
+  if (deeper.codes.empty()) return plain;
+  TRY(Ring spread, build_by_domains(previous, with_device_level(plain.drives(), goals.devices), width, partition_bits, deeper));
+  spread = spread.with_drives(plain.drives());
+  return gains_devices(spread, plain, deeper) ? spread : plain;
 }
 
 Result<Ring> build_tables(const Ring& previous, const std::vector<Drive>& drives, const Widths& widths, unsigned partition_bits,

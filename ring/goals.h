@@ -2,9 +2,11 @@
 // as the drives allow. In this order:
 //   1. No domain of the rule's level holds more shards of a block than the code's parity; else no smaller domain or node does.
 //   2. Each code survives what it survived before.
+//   3. Each code survives the wanted number of devices. A ring stores no devices, so only its tables reflect them.
 // Pure.
 #pragma once
 
+#include <map>
 #include <span>
 #include <vector>
 
@@ -12,14 +14,19 @@
 
 namespace gabion::ring {
 
+// Drives of one node with the same number fail together. Any other drive is a device of its own.
+using Devices = std::map<DriveId, std::size_t>;
+
 struct Goal {
   Spread spread;
   Tolerance kept = {};
+  int devices = 0;
 };
 
 struct Goals {
   Height rule = kNodeHeight;
   std::vector<Goal> codes = {};
+  Devices devices = {};
 };
 
 // As build(), with the goals for that width.
@@ -34,6 +41,10 @@ struct Forecast {
   double capacity = 0;  // objects that fit until the first drive is full, in the unit of the weights
 };
 Forecast forecast(std::span<const Drive> drives, Height rule, const Goal& goal);
+
+// How many devices blocks survive on a ring, and would survive at least on a table that is built for that.
+int devices_survived(const Ring& ring, const Devices& devices, Spread spread);
+int devices_forecast(std::vector<Drive> drives, const Devices& devices, Spread spread);
 
 // What blocks would survive on the drives of `ring` after a rebalance that gives their width a table.
 Tolerance achievable(const Ring& ring, Spread spread, Height rule);

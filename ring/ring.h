@@ -62,6 +62,10 @@ class Ring {
     out.epoch_ = epoch;
     return out;
   }
+  // The same places, for the same drives in other domains.
+  Ring with_drives(std::vector<Drive> drives) const {
+    return {epoch_, partition_bits_, width_, std::move(drives), table_, narrower_};
+  }
 
   // A self-describing, checksummed form, and back. decode() checks every bound: corrupt or invalid, never a crash.
   std::string encode() const;

@@ -21,6 +21,21 @@ DriveFilter working_drives(const ClusterState& state, const Facts& facts) {
   };
 }
 
+// Drops each code that survives fewer devices than a narrower one. A mirror costs too much room to be chosen for that.
+void prefer_surviving_devices(const ClusterState& state, std::vector<erasure::Profile>& codes) {
+  const ring::Devices devices = ring_devices(state);
+  const auto drives = ring_drives(state);
+  if (devices.empty() || !drives) return;
+  int most = 0;
+  for (auto code = codes.end(); code != codes.begin();) {
+    const int survived = ring::devices_forecast(*drives, devices, spread_of(*--code));
+    if (survived < most)
+      code = codes.erase(code);
+    else if (code->data > 1)
+      most = survived;
+  }
+}
+
 // Widest first. No code survives a level with a single domain, so the next one stands in for it.
 std::vector<erasure::Profile> allowed_codes(const ClusterState& state, const DriveFilter& is_counted = {}) {
   ring::Height height = rule_of(state);
@@ -33,6 +48,7 @@ std::vector<erasure::Profile> allowed_codes(const ClusterState& state, const Dri
   for (const erasure::Profile code : erasure::kUsualProfiles) {
     if (code.total() <= widest.total() && can_survive(domains, code)) out.push_back(code);
   }
+  if (height == ring::kDriveHeight) prefer_surviving_devices(state, out);
   if (out.empty()) out.push_back(widest);
   return out;
 }
@@ -55,7 +71,10 @@ bool is_no_weaker(const ClusterState& state, erasure::Profile code) {
   const ring::Height rule = rule_of(state);
   const ring::Tolerance then = ring::forecast(*drives, rule, {spread_of(code), *present}).tolerance;
   const bool gains_rule = !can_survive(drives_by_domain(state, rule), profile_of(state)) && then.meets(rule);
-  return then.covers(*present) || (gains_rule && then.drives >= present->drives);
+  if (gains_rule && then.drives >= present->drives) return true;
+  const ring::Devices devices = ring_devices(state);
+  const auto survived = [&](erasure::Profile each) { return ring::devices_forecast(*drives, devices, spread_of(each)); };
+  return then.covers(*present) && (devices.empty() || survived(code) >= survived(profile_of(state)));
 }
 
 // Of the widest level up to the rule with enough domains for the cluster to go on without one.

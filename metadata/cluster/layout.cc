@@ -6,11 +6,14 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "common/disk/devices.h"
 #include "common/typed.h"
+#include "metadata/cluster/automatic_code.h"
 #include "metadata/cluster/jobs.h"
 #include "metadata/cluster/narrowing.h"
 #include "metadata/cluster/ring_change.h"
 #include "metadata/cluster/weights.h"
+#include "metadata/level.h"
 
 namespace gabion::metadata::cluster {
 namespace {
@@ -76,6 +79,11 @@ Result<void> check_domain(const ClusterState& state, const NodeInfo& node) {
                                           to_string(id_of(*other)), other->domain_size(), node.domain_size()));
 }
 
+// Memory, FUSE and network file systems have only a number, which changes with each mount.
+std::string device_to_store(const ClusterState& state, const std::string& device) {
+  return state.level() >= kNewestLevel && is_block_storage(device) ? device : "";
+}
+
 Result<void> append_drives(ClusterState& state, NodeId node, std::vector<DriveInfo> drives) {
   for (DriveInfo& drive : drives) {
     const auto id = DriveId::from_raw(drive.id());
@@ -87,6 +95,7 @@ Result<void> append_drives(ClusterState& state, NodeId node, std::vector<DriveIn
     drive.set_node(static_cast<std::uint32_t>(node));
     drive.set_draining(false);
     drive.set_out(false);
+    drive.set_device(device_to_store(state, drive.device()));
     *state.add_drives() = std::move(drive);
   }
   return {};
@@ -270,12 +279,6 @@ Result<Change> found(ClusterState state, NodeInfo node, std::vector<DriveInfo> d
   if (state.nodes_size() != 0) return Error(Errc::already_exists, "the cluster exists");
   state.set_orphans_us(facts.now_us);
   state.set_scrubbed_us(facts.now_us);
-  if (state.automatic_class()) {
-    const auto for_data = static_cast<std::size_t>(std::ranges::count(drives, false, &DriveInfo::metadata_only));
-    const erasure::Profile profile = erasure::default_profile(for_data);
-    state.set_data_shards(profile.data);
-    state.set_parity_shards(profile.parity);
-  }
   return add_node(std::move(state), std::move(node), std::move(drives), facts);
 }
 
@@ -293,6 +296,7 @@ Result<Change> add_node(ClusterState state, NodeInfo node, std::vector<DriveInfo
   node.set_out(false);
   *state.add_nodes() = std::move(node);
   TRY_OK(append_drives(state, id, std::move(drives)));
+  if (before.nodes().empty() && state.automatic_class()) set_profile(state, best_code(state));
   return with_ring(before, std::move(state), std::move(summary), facts);
 }
 
@@ -457,9 +461,21 @@ bool update_drive_paths(ClusterState& state, NodeId node, const std::map<DriveId
   return changed;
 }
 
+bool update_drive_devices(ClusterState& state, const std::map<DriveId, std::string>& devices) {
+  bool changed = false;
+  for (const auto& [id, device] : devices) {
+    DriveInfo* const drive = editable_drive(state, id);
+    if (drive == nullptr || device.empty()) continue;
+    changed |= drive->device() != device_to_store(state, device);
+    drive->set_device(device_to_store(state, device));
+  }
+  return changed;
+}
+
 Result<Change> rebalance(ClusterState state, const Facts& facts) {
   if (facts.partitions != 0) TRY_OK(check_partitions(state, facts.partitions));
   const ClusterState before = state;
+  update_drive_devices(state, facts.devices);
   const std::string resized = follow_sizes(state, facts, Resize::both_ways);
   return with_ring(before, std::move(state), resized.empty() ? "rebalance" : "rebalance: " + resized, facts,
                    FollowClass::wider_only, Rebuild::always);

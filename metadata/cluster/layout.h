@@ -37,6 +37,7 @@ struct Facts {
   std::uint32_t partitions = 0;    // that the operator wants the ring to have; 0: as many as the drives need
   std::set<DriveId> unconfirmed;   // drives that are not known to work now: STANDARD does not widen for them
   std::map<DriveId, std::uint64_t> sizes;     // of the file systems of the drives that work
+  std::map<DriveId, std::string> devices;     // under the drives that work, as in DeviceLocation
   std::optional<std::vector<erasure::Profile>> stored_codes;  // of all stored blocks; nullopt: not known
 };
 
@@ -90,6 +91,8 @@ Result<Change> exchange_drive(ClusterState state, const DriveId& drive, DriveInf
 // Records where the node's drives are mounted now. A drive that is missing, and whose path another drive has taken, gets the path
 // "missing-" and the start of its ID, so that its name no longer points to a healthy drive. False: nothing changed.
 bool update_drive_paths(ClusterState& state, NodeId node, const std::map<DriveId, std::string>& paths);
+// Records the physical devices of these drives, for the next change of the ring. Nothing moves. False: nothing changed.
+bool update_drive_devices(ClusterState& state, const std::map<DriveId, std::string>& devices);
 // Recomputes the weights and the ring, drops the tables that no data needs, and checks every block.
 // invalid, denied: Facts::partitions cannot be used.
 Result<Change> rebalance(ClusterState state, const Facts& facts);

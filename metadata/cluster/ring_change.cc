@@ -6,6 +6,7 @@
 #include <bit>
 #include <numeric>
 
+#include "common/disk/devices.h"
 #include "metadata/cluster/automatic_code.h"
 #include "metadata/cluster/classes.h"
 #include "metadata/cluster/jobs.h"
@@ -64,13 +65,19 @@ ring::Widths stored_widths(const Facts& facts) {
   return widths;
 }
 
-// Each code keeps what it survives on the old ring, and a new code of STANDARD what the former one did.
-ring::Goals goals_for(const ClusterState& before, const ClusterState& state, const ring::Ring& old, const Facts& facts) {
+// Each code keeps what it survives on the old ring, and a new code of STANDARD what the former one did. To survive more devices
+// can cost room, so the rebuild after a loss does not attempt it.
+ring::Goals goals_for(const ClusterState& before, const ClusterState& state, const ring::Ring& old, const Facts& facts,
+                      Rebuild rebuild) {
   const ring::FailureModel model(old);
-  ring::Goals goals{rule_of(state)};
+  ring::Goals goals{rule_of(state), {}, ring_devices(state)};
+  const bool may_gain = rebuild != Rebuild::on_change || count_in_use(state) > count_in_use(before);
   const auto add = [&](erasure::Profile code, erasure::Profile former) {
     const bool was_placed = former.total() != 0 && former.total() <= old.width();
     goals.codes.push_back({spread_of(code), was_placed ? model.of_all_partitions(spread_of(former)) : ring::Tolerance()});
+    if (goals.devices.empty()) return;
+    goals.codes.back().devices =
+        was_placed && !may_gain ? ring::devices_survived(old, goals.devices, spread_of(former)) : static_cast<int>(code.parity);
   };
   if (state.automatic_class() && profile_of(state) != profile_of(before)) add(profile_of(state), profile_of(before));
   for (const erasure::Profile code : codes_in_use(state, old, facts)) add(code, code);
@@ -131,7 +138,7 @@ Result<Change> with_width(const ClusterState& before, ClusterState state, Plan p
       rule_of(state) == rule_of(before)) {
     return Change{std::move(state), std::move(plan)};
   }
-  TRY(const ring::Ring fresh, ring::build_tables(old, drives, widths, bits, goals_for(before, state, old, facts)));
+  TRY(const ring::Ring fresh, ring::build_tables(old, drives, widths, bits, goals_for(before, state, old, facts, rebuild)));
   plan.ring_changes = fresh != old.at_epoch(fresh.epoch());
   if (grows) plan.summary += fmt::format(", with {} partitions", fresh.partitions());
   add_movement(plan, old, fresh, facts);
@@ -205,6 +212,29 @@ Result<std::vector<ring::Drive>> ring_drives(const ClusterState& state) {
   }
   std::sort(out.begin(), out.end(), [](const ring::Drive& a, const ring::Drive& b) { return a.id < b.id; });
   return out;
+}
+
+ring::Devices ring_devices(const ClusterState& state) {
+  if (ring::kDomainHeight + levels_of(state).words.size() == ring::kHeightsMax) return {};  // no level is left for them
+  std::vector<const DriveInfo*> drives;
+  std::vector<DeviceLocation> locations;
+  for (const DriveInfo& drive : state.drives()) {
+    if (drive.metadata_only() || drive.device().empty()) continue;
+    drives.push_back(&drive);
+    locations.push_back({.machine = std::to_string(drive.node()), .device = drive.device()});
+  }
+  const std::vector<std::size_t> groups = device_groups(locations);
+  ring::Devices devices;
+  std::map<std::uint32_t, std::size_t> device_counts;  // by node
+  std::set<std::uint32_t> sharing;
+  for (std::size_t i = 0; i < drives.size(); ++i) {
+    devices[DriveId::from_raw(drives[i]->id()).value_or(DriveId{})] = groups[i];
+    if (groups[i] == i)
+      ++device_counts[drives[i]->node()];
+    else
+      sharing.insert(drives[i]->node());
+  }
+  return std::ranges::any_of(sharing, [&](std::uint32_t node) { return device_counts[node] > 1; }) ? devices : ring::Devices();
 }
 
 Result<void> keep_ring(ClusterState& state, const std::string& ring) {

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "metadata/cluster/layout.h"
-#include "ring/tolerance.h"
+#include "ring/goals.h"
 
 namespace gabion::metadata::cluster {
 
@@ -30,6 +30,8 @@ Result<ring::Ring> current_ring(const ClusterState& state);
 Result<void> check_partitions(const ClusterState& state, std::uint32_t partitions);
 // The drives as the ring is to have them. The node is the last level of their domain.
 Result<std::vector<ring::Drive>> ring_drives(const ClusterState& state);
+// Empty unless placement can gain from them: a node has several devices, and drives that share one.
+ring::Devices ring_devices(const ClusterState& state);
 // Newest first. conflict when too many are kept.
 Result<void> keep_ring(ClusterState& state, const std::string& ring);
 // The same places under a new epoch: whoever writes by an older one is told apart. The old ring is kept.

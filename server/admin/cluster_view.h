@@ -276,6 +276,7 @@ struct LocalDriveView {
   DriveId id;
   std::string path;
   double weight = 0;
+  std::string device = {};  // as in DriveView
 };
 
 struct Applied {

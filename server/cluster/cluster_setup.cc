@@ -4,6 +4,7 @@
 
 #include "common/log.h"
 #include "metadata/cluster/layout.h"
+#include "metadata/cluster/ring_change.h"
 #include "metadata/cluster/weights.h"
 #include "metadata/level.h"
 #include "server/cluster/authority_change.h"
@@ -39,6 +40,7 @@ metadata::DriveInfo describe_drive(const OpenDrive& drive, NodeId node) {
   info.set_node(static_cast<std::uint32_t>(node));
   info.set_path(drive.path);
   info.set_metadata_only(drive.metadata_only);
+  info.set_device(drive.location.device);
   info.set_weight(cluster::weight_of_size(space ? space->total_bytes : 0));
   return info;
 }
@@ -65,7 +67,7 @@ task<Result<void>> found_cluster(metadata::Metadata& metadata, const Config& con
   auto done = co_await cluster::edit_state(metadata, Context{}, found);
   if (!done) co_return done.error();
   LOG(info, "serve", "created a new cluster", field("cluster", id.to_hex()), field("drives", drives.size()),
-      field("class", erasure::to_string(profile)));
+      field("class", erasure::to_string(cluster::profile_of(done->state))));
   co_return Result<void>();
 }
 
@@ -88,15 +90,17 @@ task<Result<void>> announce_drives(metadata::Metadata& metadata, NodeId node, st
   co_return Result<void>();
 }
 
-task<Result<void>> announce_paths(metadata::Metadata& metadata, metadata::ClusterState state, NodeId node,
-                                  std::map<DriveId, std::string> paths) {
-  if (!cluster::update_drive_paths(state, node, paths)) co_return Result<void>();
+task<Result<void>> announce_locations(metadata::Metadata& metadata, metadata::ClusterState state, NodeId node,
+                                      std::map<DriveId, std::string> paths, std::map<DriveId, std::string> devices) {
+  const bool has_moved = cluster::update_drive_paths(state, node, paths);
+  if (!has_moved && !cluster::update_drive_devices(state, devices)) co_return Result<void>();
   const auto update = [&](metadata::ClusterState& current) -> Result<void> {
     cluster::update_drive_paths(current, node, paths);
+    cluster::update_drive_devices(current, devices);
     return {};
   };
   CO_CHECK(co_await cluster::edit_state(metadata, Context{}, update));
-  LOG(info, "serve", "the mount points of drives have changed; their names follow the new paths");
+  if (has_moved) LOG(info, "serve", "the mount points of drives have changed; their names follow the new paths");
   co_return Result<void>();
 }
 

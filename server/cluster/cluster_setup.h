@@ -28,9 +28,9 @@ task<Result<void>> found_cluster(metadata::Metadata& metadata, const Config& con
 task<Result<void>> announce_drives(metadata::Metadata& metadata, NodeId node, std::vector<metadata::DriveInfo> drives,
                                    std::set<DriveId> down, Clock& clock);
 
-// Records where this node's drives are mounted now, if `state` says otherwise.
-task<Result<void>> announce_paths(metadata::Metadata& metadata, metadata::ClusterState state, NodeId node,
-                                  std::map<DriveId, std::string> paths);
+// Records where this node's drives are mounted now, and on which devices, if `state` says otherwise.
+task<Result<void>> announce_locations(metadata::Metadata& metadata, metadata::ClusterState state, NodeId node,
+                                      std::map<DriveId, std::string> paths, std::map<DriveId, std::string> devices);
 
 // The node as its configuration describes it now. denied, with what to do: it cannot become that.
 task<Result<void>> describe_anew(metadata::Metadata& metadata, metadata::NodeInfo now, Clock& clock);

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "common/disk/devices.h"
 #include "metadata/cluster/layout.h"
-#include "server/cluster/devices.h"
 
 namespace gabion::serve {
 namespace {

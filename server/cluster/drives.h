@@ -12,11 +12,11 @@
 
 #include "chunkserver/identity.h"
 #include "common/clock.h"
+#include "common/disk/devices.h"
 #include "common/disk/disk.h"
 #include "common/result.h"
 #include "common/rng.h"
 #include "erasure/codec.h"
-#include "server/cluster/devices.h"
 #include "server/config/config.h"
 
 namespace gabion::serve {

@@ -7,9 +7,9 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "common/disk/devices.h"
 #include "common/disk/mounts.h"
 #include "common/text.h"
-#include "server/cluster/devices.h"
 
 namespace gabion::serve {
 namespace {

@@ -4,7 +4,7 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "server/cluster/devices.h"
+#include "common/disk/devices.h"
 #include "server/cluster/node_marker.h"
 #include "server/config/descriptors.h"
 #include "server/config/machine.h"

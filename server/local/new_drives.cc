@@ -73,7 +73,7 @@ task<Result<LocalDriveView>> local_drive(NodeBase& node, DriveWatch& watch, std:
   for (const auto& known : node.drives.all()) {
     // Whether the cluster counts it as well is for the cluster to say.
     if (known->open.path != path || !known->up) continue;
-    co_return LocalDriveView{known->id(), path, describe_drive(known->open, node.self).weight()};
+    co_return LocalDriveView{known->id(), path, describe_drive(known->open, node.self).weight(), known->open.location.device};
   }
   const auto position = static_cast<std::uint32_t>(node.drives.all().size());
   // A mount that hangs holds up nobody else.
@@ -82,7 +82,7 @@ task<Result<LocalDriveView>> local_drive(NodeBase& node, DriveWatch& watch, std:
     return find_new_drive(path, position, node.cluster);
   };
   CO_TRY(OpenDrive drive, co_await offload(node.readers.get_executor(), std::move(find)));
-  LocalDriveView view{drive.identity.drive, path, describe_drive(drive, node.self).weight()};
+  LocalDriveView view{drive.identity.drive, path, describe_drive(drive, node.self).weight(), drive.location.device};
   if (what == ClusterControl::Drive::look) {
     if (view.id.is_zero()) view.id = DriveId::random(node.rng);
     co_return view;

@@ -299,11 +299,13 @@ Result<void> NodeOpening::open_drives(const metadata::ClusterState& state) {
   node_.drives.open_engines();
   node_.drives.log_shared_devices();
   node_.layout->serve_local_drives();
-  std::map<DriveId, std::string> paths;
+  std::map<DriveId, std::string> paths, devices;
   for (const auto& drive : node_.drives.all()) {
-    if (metadata::cluster::find_drive(state, drive->id()) != nullptr) paths[drive->id()] = drive->open.path;
+    if (metadata::cluster::find_drive(state, drive->id()) == nullptr) continue;
+    paths[drive->id()] = drive->open.path;
+    devices[drive->id()] = drive->open.location.device;
   }
-  if (auto told = block_on(node_.executor(), announce_paths(node_.cluster_metadata(), state, node_.self, std::move(paths)));
+  if (auto told = block_on(node_.executor(), announce_locations(node_.cluster_metadata(), state, node_.self, paths, devices));
       !told) {
     LOG(error, "serve", "cannot record the new paths of the drives; status shows the old ones until the next start",
         field("error", told.error().message));

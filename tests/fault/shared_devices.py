@@ -1,11 +1,15 @@
-"""Subvolumes of btrfs are traced to their devices, and both the safety line and the metadata go by those."""
+"""Subvolumes of btrfs are traced to their devices, and the safety line, the shards and the metadata go by those."""
 
+import re
 import subprocess
 from contextlib import ExitStack
 
+from absent_drives import refusal
 from blocklog import need_loop_devices
 from file_systems import mount_command, mounted
 from health import wait_settled
+from load import KIB, MIB, check_sweep
+from operator_cli import admin
 from outcome import check, check_equal, need, run_test
 from scenario import filled
 
@@ -30,25 +34,40 @@ def check_one_device(directory, pool):
     server.stop()
 
 
-def check_two_devices(directory, pools):
-    server, _ = filled(directory / "two", drives=subvolumes(pools[0], "a", 2) + subvolumes(pools[1], "b", 2), count=1)
-    status = wait_settled(server)
-    check_equal(shared(status), [["n1/a0", "n1/a1"], ["n1/b0", "n1/b1"]], "the drives that share a device")
-    line = status["redundancy"]["summary"]
+def lose_device(server, lost):
+    line = wait_settled(server)["redundancy"]["summary"]
     check(line.startswith("every object survives 1 device,"), f"the safety line is: {line}")
     server.stop()
+    for drive in server.drives:
+        if drive.parent == lost:
+            drive.rename(drive.with_name(f"lost-{drive.name}"))
 
 
-def check_metadata_is_spread(directory, pools):
-    server, _ = filled(directory / "spread", drives=subvolumes(pools[0], "c", 3) + subvolumes(pools[1], "d", 3), count=1)
-    server.stop()
-    check_equal([drive.name for drive in server.drives if (drive / "metadata/log").exists()], ["c0", "c1", "d0"], "the metadata drives")
+def check_two_devices(directory, pools):
+    server, ledger = filled(directory / "two", drives=subvolumes(pools[0], "a", 3) + subvolumes(pools[1], "b", 3), count=1)
+    check_equal(shared(wait_settled(server)), [["n1/a0", "n1/a1", "n1/a2"], ["n1/b0", "n1/b1", "n1/b2"]], "the drives that share a device")
+    check_equal([drive.name for drive in server.drives if (drive / "metadata/log").exists()], ["a0", "a1", "b0"], "the metadata drives")
+    lose_device(server, pools[0])
+    server.arguments = re.search(r"--accept-older-metadata \w+", refusal(server, "3 of 6 drives are absent"))[0].split()
+    with server:
+        check_sweep(ledger, server.s3(), "on one device of two")
+
+
+def check_three_devices(directory, pools):
+    """4+2 on seven drives or more survives a device only if the ring knows them, also that of a drive which is added."""
+    *drives, added = subvolumes(pools[0], "c", 2) + subvolumes(pools[1], "d", 3) + subvolumes(pools[2], "e", 3)
+    server, ledger = filled(directory / "three", drives=drives, count=8, sizes=[30 * KIB, MIB])
+    admin(server, "drive", "add", "n1", str(added), "--yes", "--wait")
+    server.drives.append(added)
+    lose_device(server, pools[2])
+    with server:
+        check_sweep(ledger, server.s3(), "on two devices of three")
 
 
 def body(directory):
     need("mkfs.btrfs", "btrfs")
     need_loop_devices()
-    pools = [directory / name / "pool" for name in ("first", "second")]
+    pools = [directory / name / "pool" for name in ("first", "second", "third")]
     with ExitStack() as mounts:
         for pool in pools:
             pool.parent.mkdir()
@@ -56,7 +75,7 @@ def body(directory):
                 return
         check_one_device(directory, pools[0])
         check_two_devices(directory, pools)
-        check_metadata_is_spread(directory, pools)
+        check_three_devices(directory, pools)
 
 
 if __name__ == "__main__":

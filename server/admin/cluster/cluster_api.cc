@@ -395,6 +395,7 @@ task<Result<object>> local_drive(ClusterControl& control, Context ctx, Call call
   out["id"] = drive.id.to_hex();
   out["path"] = drive.path;
   out["weight"] = drive.weight;
+  out["device"] = drive.device;
   co_return out;
 }
 

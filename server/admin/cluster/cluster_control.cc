@@ -85,6 +85,7 @@ Result<metadata::DriveInfo> drive_in(const boost::json::object& body, NodeId nod
   out.set_id(std::string(id->raw()));
   out.set_path(text_or_none(body, "path"));
   out.set_weight(weight->to_number<double>());
+  out.set_device(text_or_none(body, "device"));
   return out;
 }
 
@@ -335,6 +336,7 @@ PlanFacts NodeClusterControl::facts(const ClusterState& state, std::uint64_t ver
       if (drive.full) out.full.emplace(drive.id, drive.used);
       if (report.up && drive.up) out.working.push_back(drive.id);
       if (report.up && drive.up && drive.size != 0) out.facts.sizes[drive.id] = drive.size;
+      if (report.up && drive.up) out.facts.devices[drive.id] = drive.device;
       if (drive.holds_log.value_or(false)) out.with_log.push_back(drive.id);
     }
     const metadata::NodeInfo* node = cluster::find_node(state, report.node);
@@ -390,6 +392,7 @@ task<Result<metadata::DriveInfo>> NodeClusterControl::drive_of(Context ctx, Node
     out.set_id(std::string(drive.id.raw()));
     out.set_path(drive.path);
     out.set_weight(drive.weight);
+    out.set_device(drive.device);
     co_return out;
   }
   boost::json::object body;

@@ -9,6 +9,7 @@
 #include <map>
 
 #include "common/bytes.h"
+#include "common/disk/devices.h"
 #include "common/disk/mounts.h"
 #include "common/span_text.h"
 #include "common/text.h"
@@ -18,7 +19,6 @@
 #include "server/admin/health/redundancy.h"
 #include "server/admin/health/shared_devices.h"
 #include "server/admin/health/voters.h"
-#include "server/cluster/devices.h"
 
 namespace gabion::serve {
 namespace {

@@ -6,8 +6,8 @@
 #include <map>
 #include <set>
 
+#include "common/disk/devices.h"
 #include "server/admin/health/redundancy.h"
-#include "server/cluster/devices.h"
 
 namespace gabion::serve {
 namespace {
@@ -29,11 +29,7 @@ ring::Ring with_domains(const ring::Ring& source, const std::map<DriveId, NodeId
     const auto found = domains.find(drive.id);
     drive.domain = {found == domains.end() ? "" : to_string(found->second)};
   }
-  std::map<unsigned, std::vector<ring::DriveIndex>> narrower;
-  for (const unsigned width : source.widths()) {
-    if (width != source.width()) narrower[width] = source.for_width(width).table();
-  }
-  return {source.epoch(), source.partition_bits(), source.width(), std::move(drives), source.table(), std::move(narrower)};
+  return source.with_drives(std::move(drives));
 }
 
 // The blocks survive as many devices as they would survive nodes, if each group of devices were a node.

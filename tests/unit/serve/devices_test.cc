@@ -1,5 +1,5 @@
 // How the devices of a file system are found in sysfs, and which drives fail together.
-#include "server/cluster/devices.h"
+#include "common/disk/devices.h"
 
 #include <sys/sysmacros.h>
 

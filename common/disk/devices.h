@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-namespace gabion::serve {
+namespace gabion {
 
 struct DeviceLocation {
   std::string machine;  // the kernel's boot ID; empty: the location is not known
@@ -40,4 +40,4 @@ std::vector<std::size_t> device_groups(std::span<const DeviceLocation> locations
 // The positions of the locations, taking one of each such group in turn. The order stays if one is on no block device.
 std::vector<std::size_t> spread_over_devices(std::span<const DeviceLocation> locations);
 
-}  // namespace gabion::serve
+}  // namespace gabion

@@ -1,4 +1,4 @@
-#include "server/cluster/devices.h"
+#include "common/disk/devices.h"
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -19,7 +19,7 @@
 #include "common/disk/shortage.h"
 #include "common/text.h"
 
-namespace gabion::serve {
+namespace gabion {
 namespace {
 
 using SystemPaths = std::vector<std::filesystem::path>;
@@ -152,4 +152,4 @@ std::vector<std::size_t> spread_over_devices(std::span<const DeviceLocation> loc
   return order;
 }
 
-}  // namespace gabion::serve
+}  // namespace gabion
