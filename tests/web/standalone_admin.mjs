@@ -17,6 +17,7 @@ async function addDrive() {
   await s3("PUT", "data");
   await s3("PUT", "data/large", new Uint8Array(3_000_000));
   const page = await open(given.root, "/cluster");
+  await page.getByText("Some objects may not survive the loss of one device.").waitFor();
   await page.getByText("Every object survives the loss of 1 drive, but not of a node.").waitFor();
   await inspect(page, "cluster-health-standalone");
 
