@@ -82,10 +82,10 @@ task<Outcome<>> relay_disk_reads(http::Exchange& exchange, Relay to, const json:
   for (const Outcome<>& outcome : outcomes) {
     if (!outcome) co_return outcome.error();
   }
-  exchange.set_header("Content-Type", "application/json");
   std::string text = fmt::format(R"({{"results":[{}]}})", fmt::join(results, ","));
   results.clear();
-  hold.release();
+  if (!hold.resize(text.size())) co_return Failure(s3::kSlowDown);
+  exchange.set_header("Content-Type", "application/json");
   co_await exchange.respond(200, std::move(text));
   co_return Outcome<>();
 }

@@ -68,7 +68,6 @@ task<Outcome<>> read_contents(const Service& service, Request& request) {
     results[i] = data ? json::object{{"data", base64_encode(as_bytes(*data))}} : failed_item_json(data.error());
   };
   co_await files::run_together(request, wanted.size(), read_one);
-  hold.release();  // the text is counted instead
   json::object body;
   body["results"] = std::move(results);
   co_return co_await request.respond(std::move(body));

@@ -6,6 +6,7 @@
 #include "gateway/disk/routes.h"
 #include "gateway/files/steps.h"
 #include "gateway/files/trash.h"
+#include "gateway/objects/page_memory.h"
 #include "gateway/objects/versions.h"
 
 namespace gabion::gateway::disk {
@@ -17,6 +18,7 @@ using Kind = Operation::Kind;
 
 constexpr int kPlacingAttempts = 4;                     // while the folders above a node are being moved
 constexpr WallMicros kReplacementMicros = 600'000'000;  // between the deletion of a file and the move that replaces it
+constexpr std::size_t kResultBytes = 512;               // of one operation, in the response
 
 task<Outcome<ByteView>> give(ByteView bytes) { co_return bytes; }
 
@@ -210,6 +212,8 @@ task<Outcome<std::vector<Operation>>> read_operations(Request& request) {
 
 task<Outcome<>> run_operations(const Service& service, Request& request) {
   CO_TRY(const std::vector<Operation> operations, co_await read_operations(request));
+  http::ResponseHold hold(request.exchange.response_account());
+  CO_CHECK(co_await objects::reserve_for_response(request, hold, operations.size() * kResultBytes));
   request.allow_early_response();
   const objects::BucketRef disk = files::disk_of(request);
   const Sights sights = co_await read_sights(service.layer, request, operations);

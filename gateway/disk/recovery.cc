@@ -13,10 +13,13 @@
 #include "gateway/iam/directory.h"
 #include "gateway/links/links.h"
 #include "gateway/links/service.h"
+#include "gateway/objects/page_memory.h"
 #include "metadata/erased_deletion.h"
 
 namespace gabion::gateway::disk {
 namespace {
+
+constexpr std::size_t kRewindLineBytes = 2 * KiB;  // of a change in the report, with two paths
 
 std::string_view action_name(files::RewindPlan::Action action) {
   switch (action) {
@@ -170,6 +173,8 @@ task<Outcome<>> rewind_disk(const Service& service, Request& request) {
   request.undoes = true;
   request.subject = options.folder.path;
   request.detail = options.preview ? "preview" : "";
+  http::ResponseHold hold(request.exchange.response_account());
+  CO_CHECK(co_await objects::reserve_for_response(request, hold, files::RewindReport::kListedMax * kRewindLineBytes));
   request.allow_early_response();
   CO_TRY(const files::RewindReport report, co_await files::rewind(service.layer, request, service.rewinds, options));
   co_return co_await request.respond(report_json(report, options.preview));

@@ -5,20 +5,31 @@
 namespace gabion::gateway::http {
 namespace {
 
-// A party may hold this many times what it leaves free, for its only request and for what is already built.
-constexpr std::size_t kTimesFreeToFinish = 3;
+// How many times what it leaves free a party may hold. The further a request has come, the more it costs to refuse it.
+constexpr std::size_t times_free(ResponseUse use) {
+  switch (use) {
+    case ResponseUse::estimate: return 1;
+    case ResponseUse::page: return 2;
+    case ResponseUse::built: break;
+  }
+  return 3;
+}
+
 // Nothing wakes a waiter when an upload or download returns memory, or when its tenant's clients stall.
 constexpr Duration kRoomCheckInterval = std::chrono::milliseconds(250);
+// After a failed trial. Otherwise each request of a flood would be built only to be dropped.
+constexpr Duration kTrialPause = std::chrono::milliseconds(250);
 
 }  // namespace
 
-// A place in a party's queue, which ends however its task does.
+// A place in a party's queue, which ends however its task does. A request that has begun its work goes first, as the others may
+// be waiting for the memory that it holds.
 class ResponseBudget::Waiter {
  public:
-  Waiter(ResponseBudget& budget, const ResponseAccount& account) : budget_(budget) {
+  Waiter(ResponseBudget& budget, const ResponseAccount& account, bool has_begun) : budget_(budget) {
     const std::lock_guard lock(budget_.mutex_);
     party_ = &budget_.party_of(account);
-    place_ = party_->waiters.insert(party_->waiters.end(), event);
+    place_ = party_->waiters.insert(has_begun ? party_->waiters.begin() : party_->waiters.end(), event);
     budget_.waiting_.insert(party_);
   }
   Waiter(const Waiter&) = delete;
@@ -69,13 +80,13 @@ bool ResponseBudget::take_if_room(Party& party, ResponseAccount& account, std::s
   const std::size_t all = room(), free = all - std::min(all, used_ + growth), held = party.held + growth;
   const bool is_alone = party.held == own;
   const bool fits = growth == 0 || (party.has_reserve && held <= whole_.capacity / 8) ||
-                    held <= free * (is_alone || use == ResponseUse::built ? kTimesFreeToFinish : 1);
+                    held <= free * times_free(is_alone ? ResponseUse::built : use);
   if (fits) set_bytes(party, account, account.bytes_ + bytes);
   return fits;
 }
 
 bool ResponseBudget::take_for_trial(Party& party, ResponseAccount& account, std::size_t bytes) {
-  if (party.trial != nullptr) return false;
+  if (party.trial != nullptr || party.trial_failed > clock_.now() - kTrialPause) return false;
   party.trial = &account;
   set_bytes(party, account, account.bytes_ + bytes);
   return true;
@@ -103,7 +114,7 @@ bool ResponseBudget::try_take(ResponseAccount& account, std::size_t bytes, Respo
   const bool is_estimate = use == ResponseUse::estimate;
   if ((!is_estimate || party.waiters.empty()) && take_if_room(party, account, bytes, use)) return true;
   if (is_estimate) return take_for_trial(party, account, bytes);
-  if (party.trial == &account) party.trial_failed = clock_.now();
+  party.trial_failed = std::max(party.trial_failed, clock_.now());
   if (use == ResponseUse::built) refused_.add();
   return false;
 }
@@ -111,7 +122,8 @@ bool ResponseBudget::try_take(ResponseAccount& account, std::size_t bytes, Respo
 task<Result<void>> ResponseBudget::take(ResponseAccount& account, std::size_t bytes, ResponseUse use) {
   const Executor executor = co_await asio::this_coro::executor;
   const TimePoint began = clock_.now(), deadline = began + timeout_;
-  const Waiter waiter(*this, account);
+  const ResponseUse rank = account.bytes_ != 0 ? ResponseUse::built : use;
+  const Waiter waiter(*this, account, rank != ResponseUse::estimate);
   for (;;) {
     const TimePoint now = clock_.now();
     bool is_first = false;
@@ -120,7 +132,7 @@ task<Result<void>> ResponseBudget::take(ResponseAccount& account, std::size_t by
       Party& party = party_of(account);
       is_first = waiter.is_first();
       const bool may_try = use == ResponseUse::estimate && began >= party.trial_failed;
-      if (is_first && (take_if_room(party, account, bytes, use) || (may_try && take_for_trial(party, account, bytes)))) {
+      if (is_first && (take_if_room(party, account, bytes, rank) || (may_try && take_for_trial(party, account, bytes)))) {
         co_return Result<void>();
       }
       const bool is_stalled = party.sending > party.held / 2 && now - party.sending_changed >= kStallTime;
@@ -142,7 +154,7 @@ void ResponseBudget::give_back(ResponseAccount& account, std::size_t bytes) {
 void ResponseBudget::begin_sending(ResponseAccount& account) {
   const std::lock_guard lock(mutex_);
   Party& party = *account.party_;
-  party.sending += counted(account.bytes_);
+  if (!account.is_sending_) party.sending += counted(account.bytes_);
   party.sending_changed = clock_.now();
   if (party.trial == &account) party.trial_failed = TimePoint::max();
 }

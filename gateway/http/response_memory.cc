@@ -1,5 +1,7 @@
 #include "gateway/http/response_memory.h"
 
+#include <algorithm>
+
 #include "gateway/http/response_budget.h"
 
 namespace gabion::gateway::http {
@@ -11,6 +13,8 @@ void ResponseAccount::begin_sending() {
 
 bool ResponseHold::resize(std::size_t bytes, ResponseUse use) {
   if (account_ == nullptr || account_->budget_ == nullptr) return true;
+  // The request's other holds were taken for what it builds.
+  if (use == ResponseUse::built) bytes -= std::min(bytes, account_->bytes_ - bytes_);
   if (bytes <= kUncountedResponseBytes) bytes = 0;
   if (bytes < bytes_) account_->budget_->give_back(*account_, bytes_ - bytes);
   if (bytes > bytes_ && !account_->budget_->try_take(*account_, bytes - bytes_, use)) return false;

@@ -7,6 +7,7 @@
 #include "common/check.h"
 #include "common/text.h"
 #include "gateway/http/grammar.h"
+#include "gateway/http/methods.h"
 #include "gateway/http/response_head.h"
 
 namespace gabion::gateway::http {
@@ -19,8 +20,7 @@ constexpr std::size_t kUsualHeaders = 24;
 constexpr std::uint64_t kUsualBytesPerSecond = 1 * MiB;
 constexpr std::size_t kUsualText = 2 * KiB;
 constexpr std::string_view kNeeded = "the connection was evicted at the connection limit";
-constexpr std::string_view kNoResponseMemory =
-    "The server has no memory for the response now. A change may have been carried out. Try again later.";
+constexpr std::string_view kNoResponseMemory = "The server has no memory for this response now. Try again later.";
 constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 
 void append_clean(std::string& out, std::string_view text, char replacement) {
@@ -247,7 +247,6 @@ void SessionExchange::compose_head(int status, std::optional<std::uint64_t> cont
   GABION_CHECK(!responded(), "a request is answered once");
   GABION_CHECK(status >= 200 && status <= 599, "not the status of a final response");
   reserved_memory_.clear();  // a client that reads slowly must not hold the budget
-  if (status < 400) account_.begin_sending();  // a refusal is no sign that the tenant's clients read
   status_ = status;
   body_length_ = content_length.value_or(0);
   close_ = must_close();
@@ -278,6 +277,7 @@ void SessionExchange::compose_head(int status, std::optional<std::uint64_t> cont
 
 task<Result<void>> SessionExchange::send(std::span<const ByteView> pieces) {
   if (responded() && std::exchange(staged_, false) && host_.stages().answer()) co_await let_others_run();
+  if (responded() && status_ < 400) account_.begin_sending();  // a refusal is no sign that the tenant's clients read
   std::size_t total = 0;
   for (const ByteView piece : pieces) total += piece.size();
   wait_for_client();
@@ -304,7 +304,8 @@ task<Result<void>> SessionExchange::send_head_with(ByteView first) {
 
 task<Result<void>> SessionExchange::respond(int status, std::string body) {
   ResponseHold hold(&account_);
-  if (!hold.resize(body.size())) {
+  // A change has taken effect by now. One whose response can be large has reserved the memory before it began.
+  if (!hold.resize(body.size()) && asks_for_content(head_.method)) {
     std::string().swap(body);
     co_return co_await respond_with_error(503, "SlowDown", kNoResponseMemory);
   }

@@ -7,6 +7,7 @@
 #include "common/log.h"
 #include "gateway/aws/claimed_key.h"
 #include "gateway/http/parsed_body.h"
+#include "gateway/http/response_memory.h"
 #include "gateway/iam_api/account_spelling.h"
 #include "gateway/iam_api/authorize.h"
 #include "gateway/iam_api/facts.h"
@@ -157,7 +158,22 @@ task<ApiResult<std::string>> QueryApi::serve(http::Exchange& exchange, AuditedCa
   if (const std::string* tenant = parameters->find("Tenant")) {
     CO_TRY(caller.identity, co_await root_for(exchange, *action, caller, *tenant));
   }
-  co_return co_await run(exchange, *action, *parameters, std::move(caller));
+  if (action->service != Service::iam || audited.changes_something()) {
+    co_return co_await run(exchange, *action, *parameters, std::move(caller));
+  }
+  // A read waits for its turn in the memory budget. If it does not fit, it is repeated when there is room. The exchange counts it
+  // from then on.
+  http::ResponseHold hold(exchange.response_account());
+  CO_CHECK(for_api(co_await hold.wait_to_grow(1 * MiB, http::ResponseUse::estimate)));
+  hold.release();
+  for (;;) {
+    CO_TRY(std::string document, co_await run(exchange, *action, *parameters, caller));
+    const std::size_t bytes = document.size();
+    if (hold.resize(bytes, http::ResponseUse::page)) co_return document;
+    std::string().swap(document);
+    hold.release();
+    CO_CHECK(for_api(co_await hold.wait_to_grow(bytes, http::ResponseUse::page)));
+  }
 }
 
 task<void> QueryApi::answer(http::Exchange& exchange) {

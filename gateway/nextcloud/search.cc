@@ -26,6 +26,7 @@ namespace {
 
 constexpr std::uint64_t kSearchResultsMax = 10'000, kSearchCandidatesMax = 200'000;
 constexpr std::uint64_t kProvidedResults = 25;
+constexpr std::size_t kSearchRoomGrowth = 4;
 constexpr Duration kSearchTimeout = std::chrono::seconds(25);  // the apps wait for 30 s or more
 constexpr s3::ErrorCode kSearchTooLarge{"SearchTooLarge", 507,
                                         "There are too many files for this view. Search for a name, or open a folder."};
@@ -52,12 +53,11 @@ class Search {
         request_(request),
         query_(query),
         wanted_(std::min(query.offset, kSearchResultsMax + 1) + std::min(query.limit, kSearchResultsMax + 1)),
-        deadline_(service.layer.clock().now() + kSearchTimeout),
         hold_(request.exchange.response_account()) {}
 
   task<Outcome<std::vector<SearchHit>>> run() {
-    const BranchVisitor visit = [this](const objects::Call& call, const Branch& branch) { return search_in(call, branch); };
-    CO_CHECK(co_await for_each_branch(service_, request_, query_.scope, "Search", visit));
+    CO_CHECK(co_await collect());
+    (void)hold_.resize(hit_bytes_, http::ResponseUse::page);
     std::vector<SearchHit> out;
     std::uint64_t position = 0;
     for (auto& [rank, hit] : hits_) {
@@ -68,6 +68,21 @@ class Search {
 
  private:
   using Rank = std::tuple<std::uint64_t, std::string, std::string>;  // the second of the modification, the name and the path
+
+  // A search without room for its hits starts again when there is more. If it kept them, searches would wait for each other.
+  task<Outcome<>> collect() {
+    const BranchVisitor visit = [this](const objects::Call& call, const Branch& branch) { return search_in(call, branch); };
+    for (;;) {
+      deadline_ = service_.layer.clock().now() + kSearchTimeout;
+      const Outcome<> searched = co_await for_each_branch(service_, request_, query_.scope, "Search", visit);
+      if (!std::exchange(lacks_room_, false)) co_return searched;
+      const std::size_t expected = kSearchRoomGrowth * std::exchange(hit_bytes_, 0);
+      candidates_ = 0;
+      hits_.clear();
+      hold_.release();
+      CO_CHECK(co_await objects::reserve_for_response(request_, hold_, expected, http::ResponseUse::page));
+    }
+  }
 
   task<Outcome<>> search_in(const objects::Call& call, const Branch& branch) {
     Details details(service_, query_.properties);
@@ -80,7 +95,8 @@ class Search {
       candidates_ += page.entries.size();
       for (objects::Entry& entry : page.entries) consider(call, branch, details, std::move(entry));
       if (hits_.size() > kSearchResultsMax) co_return Failure(kSearchTooLarge);
-      CO_CHECK(objects::count_for_response(hold_, hit_bytes_));
+      lacks_room_ = !hold_.resize(std::max(hit_bytes_, hold_.bytes()), http::ResponseUse::page);
+      if (lacks_room_) co_return Failure(s3::kSlowDown);
       query.token = std::move(page.next);
     } while (!query.token.empty());
     co_return Outcome<>();
@@ -128,11 +144,12 @@ class Search {
   Request& request_;
   const SearchQuery& query_;
   const std::uint64_t wanted_;
-  const TimePoint deadline_;
+  TimePoint deadline_;
   std::uint64_t candidates_ = 0;
   std::map<Rank, SearchHit, std::greater<>> hits_;
   std::size_t hit_bytes_ = 0;
   http::ResponseHold hold_;
+  bool lacks_room_ = false;
 };
 
 task<Outcome<>> respond_with_hits(const Service& service, Request& request, const SearchQuery& query) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "gateway/aws/claimed_key.h"
+#include "gateway/http/methods.h"
 #include "gateway/objects/access_log.h"
 #include "gateway/objects/rules/backend.h"
 #include "gateway/objects/serving/recording.h"
@@ -75,10 +76,7 @@ void Envelope::attach(HttpCall& call) {
   call.version_ids = backend_.options.version_ids;
   call.state.permit = &permit_;
   // A change reads pages for its own work, and must not stop halfway because listings hold the memory.
-  const std::string& method = call.head.method;
-  if (method == "GET" || method == "PROPFIND" || method == "SEARCH" || method == "REPORT") {
-    call.state.page_memory.set_account(limited_.response_account());
-  }
+  if (http::asks_for_content(call.head.method)) call.state.page_memory.set_account(limited_.response_account());
   audited_.follow(call);
 }
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <string_view>
 #include <type_traits>
 #include <vector>
 
@@ -26,41 +27,38 @@ task<Outcome<>> reserve_for_response(const Call& call, http::ResponseHold& hold,
 task<Outcome<>> reserve_entries(const Call& call, std::size_t entries);
 // For what has already been built, so it does not wait. SlowDown.
 Outcome<> count_for_response(http::ResponseHold& hold, std::size_t bytes);
-
 // For a call that keeps the entries of several pages: `bytes` is that of all so far. SlowDown.
 Outcome<> count_kept_pages(const Call& call, std::size_t bytes);
 
+// These include the text that a response makes of the entries, so a page that fits is not refused once that is written.
+std::size_t memory_of(std::string_view name);
 std::size_t memory_of(const google::protobuf::MessageLite& entry);
+std::size_t memory_of(const metadata::ObjectPage& page);
+std::size_t memory_of(const metadata::VersionPage& page);
+std::size_t memory_of(const metadata::UploadPage& page);
+std::size_t memory_of(const metadata::PartPage& page);
+std::size_t memory_of(const metadata::TreePage& page);
+std::size_t memory_of(const std::vector<metadata::Bucket>& page);
 
-struct PageSize {
-  std::size_t bytes = 0;
-  bool has_more = false;
-};
-PageSize size_of(const metadata::ObjectPage& page);
-PageSize size_of(const metadata::VersionPage& page);
-PageSize size_of(const metadata::UploadPage& page);
-PageSize size_of(const metadata::PartPage& page);
-PageSize size_of(const metadata::TreePage& page);
-PageSize size_of(const std::vector<metadata::Bucket>& page);
-
-// `read` returns a task with the Outcome of a page of up to `entries`. If the page exceeds its estimate and does not fit, it is
-// dropped, and read again when there is room. A call holds the size of its largest page.
+// `read` returns a task with the Outcome of a page of up to `entries`. A page that does not fit is dropped, and read again when
+// there is room. A call holds the size of its largest page.
 template <class Read>
 std::invoke_result_t<Read> read_counted(const Call& call, std::size_t entries, Read read) {
   http::ResponseHold& hold = call.state.page_memory;
   if (hold.account() == nullptr) co_return co_await read();
   const std::size_t before = hold.bytes();
-  CO_CHECK(co_await reserve_entries(call, entries));
-  for (;;) {
-    PageSize size;
+  if (before == 0) CO_CHECK(co_await reserve_entries(call, entries));  // otherwise the earlier page is the estimate
+  for (bool is_estimated = true;; is_estimated = false) {
+    std::size_t bytes = before;
     {
       auto page = co_await read();
-      if (page) size = size_of(*page);
-      // The estimate stays for the next page, which then need not wait in the middle of a response.
-      if (hold.resize(std::max(size.bytes, size.has_more ? hold.bytes() : before), http::ResponseUse::page)) co_return page;
+      if (page) bytes = std::max(before, memory_of(*page));
+      // The estimate may have been granted on trial, beyond the tenant's share.
+      if (is_estimated) (void)hold.resize(before, http::ResponseUse::page);
+      if (hold.resize(bytes, http::ResponseUse::page)) co_return page;
     }
-    (void)hold.resize(before);
-    CO_CHECK(co_await reserve_for_response(call, hold, size.bytes, http::ResponseUse::page));
+    (void)hold.resize(before, http::ResponseUse::page);
+    CO_CHECK(co_await reserve_for_response(call, hold, bytes, http::ResponseUse::page));
   }
 }
 

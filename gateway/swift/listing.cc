@@ -7,7 +7,6 @@
 
 #include "common/encoding.h"
 #include "common/text.h"
-#include "gateway/objects/page_memory.h"
 #include "gateway/swift/formats.h"
 #include "gateway/swift/limits.h"
 #include "gateway/swift/web/accept.h"
@@ -56,10 +55,8 @@ Outcome<ListingQuery> read_listing_query(const Request& request, bool versions) 
   return query;
 }
 
-ListingWriter::ListingWriter(Request& request, std::string_view type, std::string_view root, std::string_view name)
-    : request_(request),
-      hold_(request.exchange.response_account()),
-      type_(type),
+ListingWriter::ListingWriter(std::string_view type, std::string_view root, std::string_view name)
+    : type_(type),
       root_(root),
       entry_tag_(root == "account" ? "container" : "object"),
       format_(type == kPlainType ? Format::plain : (type == kJsonType ? Format::json : Format::xml)) {
@@ -143,17 +140,14 @@ void ListingWriter::end_entry() {
   close_field(entry_tag_);
 }
 
-Outcome<> ListingWriter::count_memory() { return objects::count_for_response(hold_, out_.size()); }
-
-task<Outcome<>> ListingWriter::respond() {
+task<Outcome<>> ListingWriter::respond(Request& request) {
   if (is_json()) out_.push_back(']');
   if (format_ == Format::xml) close_field(root_);
-  if (request_.head.method == "HEAD") out_.clear();
-  if (!request_.target.find("format")) request_.exchange.set_header("Vary", "Accept");
-  request_.exchange.set_header("Accept-Ranges", "bytes");
+  if (request.head.method == "HEAD") out_.clear();
+  if (!request.target.find("format")) request.exchange.set_header("Vary", "Accept");
+  request.exchange.set_header("Accept-Ranges", "bytes");
   const int status = out_.empty() ? 204 : 200;
-  hold_.release();  // the exchange counts the body
-  return request_.respond_document(status, type_, std::move(out_));
+  return request.respond_document(status, type_, std::move(out_));
 }
 
 }  // namespace gabion::gateway::swift

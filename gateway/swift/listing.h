@@ -25,10 +25,11 @@ Outcome<ListingQuery> read_listing_query(const Request& request, bool versions);
 class ListingWriter {
  public:
   // `root` is "account" or "container".
-  ListingWriter(Request& request, std::string_view type, std::string_view root, std::string_view name);
+  ListingWriter(std::string_view type, std::string_view root, std::string_view name);
 
   void reserve(std::size_t entries);
   std::size_t entries() const { return entries_; }
+  std::size_t bytes() const { return out_.size(); }
   void subdir(std::string_view name);
   // Returns whether the format has fields. If so, add them and call end_entry().
   bool begin_entry(std::string_view name);
@@ -39,18 +40,14 @@ class ListingWriter {
   void end_entry();
   bool is_json() const { return format_ == Format::json; }
 
-  // Counts what has been written against the memory budget. Call it before the request waits for anything else. SlowDown.
-  Outcome<> count_memory();
   // Sends the listing, or 204 for a HEAD request and for empty text. The writer is used up.
-  task<Outcome<>> respond();
+  task<Outcome<>> respond(Request& request);
 
  private:
   enum class Format { plain, json, xml };
   void open_field(std::string_view field);
   void close_field(std::string_view field);
 
-  Request& request_;
-  http::ResponseHold hold_;
   const std::string_view type_, root_, entry_tag_;
   const Format format_;
   std::string out_;

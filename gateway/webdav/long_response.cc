@@ -12,10 +12,10 @@ task<Outcome<>> LongResponse::flush_if_full() {
 
 task<Outcome<>> LongResponse::flush() {
   http::Exchange& exchange = request_.exchange;
+  // Each time, as the page that has paid for the earlier chunks may be gone.
+  CO_CHECK(objects::count_for_response(hold_, chunk_bytes_));
   Result<void> sent;
   if (!exchange.responded()) {
-    // For all chunks, while a refusal can still have a status.
-    CO_CHECK(objects::count_for_response(hold_, std::max(unsent_.size(), chunk_bytes_)));
     unsent_.insert(0, kXmlDeclaration);
     exchange.set_header("Content-Type", kXmlType);
     sent = co_await exchange.begin_chunked(207);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "gateway/files/files.h"
+#include "gateway/objects/page_memory.h"
 #include "gateway/webdav/conditions.h"
 #include "gateway/webdav/long_response.h"
 #include "gateway/webdav/properties.h"
@@ -179,6 +180,10 @@ task<Outcome<>> proppatch(const Service& service, Request& request) {
 }
 
 task<Outcome<>> apply_proppatch(const Service& service, Request& request, const std::vector<PropertyUpdate>& updates) {
+  std::size_t response_bytes = 0;
+  for (const PropertyUpdate& update : updates) response_bytes += objects::memory_of(update.name.space + update.name.local);
+  http::ResponseHold hold(request.exchange.response_account());
+  CO_CHECK(co_await objects::reserve_for_response(request, hold, response_bytes));
   for (std::uint64_t attempt = 1;; ++attempt) {
     const auto response = co_await patch_once(service, request, updates);
     if (response)

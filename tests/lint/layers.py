@@ -20,7 +20,7 @@ OBJECTS_FOLDERS = ["gateway/objects", "gateway/objects/disks", "gateway/objects/
 OBJECTS = BASE + METADATA + OBJECTS_FOLDERS + ["gateway/aws", "gateway/usage/meter.h", "gateway/http/exchange.h", "gateway/iam",
                                                "gateway/http/relayed_exchange.h", "gateway/limits", "gateway/policy",
                                                "gateway/http/ranges.h", "gateway/http/claimed_client.h",
-                                               "gateway/http/response_memory.h",
+                                               "gateway/http/methods.h", "gateway/http/response_memory.h",
                                                "gateway/data/data_store.h", "gateway/audit/trail.h",
                                               "gateway/upkeep/lifecycle.pb.h"]
 # A dialect parses, calls the object layer and renders. It never reaches the data store, the metadata or the layer's rules.

@@ -82,7 +82,7 @@ task<Outcome<EntryPage>> scan_disk(const Backend& backend, const Call& call, met
   std::size_t bytes = 0;
   for (;;) {
     CO_TRY(auto page, co_await read_disk_page(backend, call, request));
-    bytes += size_of(page).bytes;
+    bytes += memory_of(page);
     const auto found = static_cast<std::uint32_t>(page.entries_size());
     add_page(call, page, out);
     CO_CHECK(count_kept_pages(call, bytes));

@@ -1,5 +1,7 @@
 #include "gateway/objects/serving/slow_exchange.h"
 
+#include "gateway/http/response_memory.h"
+
 namespace gabion::gateway::objects {
 namespace {
 
@@ -30,7 +32,9 @@ task<Result<void>> SlowExchange::respond(int status, std::string body) {
 task<Result<void>> SlowExchange::end_with(std::string document) {
   if (document.starts_with(begun_->prolog)) document.erase(0, begun_->prolog.size());
   if (begun_->length == 0) {
-    CO_CHECK(co_await inner_.write(Bytes::copy_of(std::string_view(document))));
+    http::ResponseHold hold(response_account());
+    (void)hold.resize(document.size());  // it is too late to refuse
+    CO_CHECK(co_await inner_.write(Bytes::unowned(as_bytes(document))));
     co_return co_await inner_.end_chunked();
   }
   const std::size_t left = begun_->length - bytes_out();

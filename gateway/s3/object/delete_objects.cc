@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "gateway/aws/xml.h"
+#include "gateway/objects/page_memory.h"
 #include "gateway/s3/access.h"
 #include "gateway/s3/conditions.h"
 #include "gateway/s3/facts.h"
@@ -68,7 +69,13 @@ task<S3Result<>> delete_objects(const Service& service, Request& request) {
   if (!wanted) co_return is_own(request, request.bucket.record) ? wanted.error() : S3Error(kAccessDenied);
   std::vector<objects::Removal> removals;
   removals.reserve(wanted->keys.size());
-  for (const KeyToDelete& key : wanted->keys) removals.push_back(to_removal(request, key));
+  std::size_t response_bytes = 0;
+  for (const KeyToDelete& key : wanted->keys) {
+    removals.push_back(to_removal(request, key));
+    response_bytes += objects::memory_of(key.key + key.version_id.value_or(""));
+  }
+  http::ResponseHold hold(request.exchange.response_account());
+  CO_CHECK(co_await objects::reserve_for_response(request, hold, response_bytes));
   const objects::RemoveOptions options = read_remove_options(request);
   CO_TRY(const auto results, co_await service.objects.remove(request, removals, options));
   co_return co_await respond_xml(request, to_xml(request, *wanted, results));

@@ -144,9 +144,9 @@ task<Outcome<>> get_account(const Service& service, Request& request) {
     CO_CHECK(co_await set_account_headers(service, request, std::move(settings)));
     set_quota_headers(request, (*tenant)->data().tenant.limits());
   }
-  ListingWriter writer(request, query.type, "account", request.target.account);
+  ListingWriter writer(query.type, "account", request.target.account);
   if (lists) write_containers(writer, std::move(containers), query);
-  co_return co_await writer.respond();
+  co_return co_await writer.respond(request);
 }
 
 }  // namespace gabion::gateway::swift

@@ -48,6 +48,7 @@ task<Result<void>> delete_listed(const Request& request, BulkJob& job) {
       if (item.object.empty() != containers) continue;
       if (item.container.empty()) {  // it would name the account
         job.report.add_failure(item.name, 400);
+        CO_CHECK(co_await job.keep_alive());
         continue;
       }
       const auto same = [&](const Deletion& other) { return other.container == item.container && other.object == item.object; };

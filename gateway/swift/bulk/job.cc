@@ -59,6 +59,7 @@ task<int> BulkJob::send(http::RequestHead head, Subrequest::Source source) {
 
 task<Result<void>> BulkJob::keep_alive() {
   http::Exchange& exchange = request_.exchange;
+  if (!report.failures.empty()) CO_CHECK(co_await hold_.wait_to_grow(report.memory(), http::ResponseUse::page));
   co_await asio::post(co_await asio::this_coro::executor, use_task);
   co_await exchange.wait_for_round();
   const TimePoint now = request_.services.site.clock.now();

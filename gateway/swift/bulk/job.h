@@ -4,6 +4,7 @@
 
 #include <string_view>
 
+#include "gateway/http/response_memory.h"
 #include "gateway/swift/bulk/report.h"
 #include "gateway/swift/web/request.h"
 #include "gateway/swift/web/subrequest.h"
@@ -23,7 +24,7 @@ class BulkJob {
   task<int> try_once(http::RequestHead head, Subrequest::Source source = nullptr);
   task<int> send(http::RequestHead head, Subrequest::Source source = nullptr);
   // Call it between items. Lets other requests run, and sends white space so that the client does not time out. Fails if the
-  // client is gone.
+  // client is gone, or if the memory budget has no room for the failures so far.
   task<Result<void>> keep_alive();
   // Sends the report. An error replaces its status and message.
   task<void> finish(Result<void> outcome);
@@ -35,6 +36,7 @@ class BulkJob {
   Responder responder_;
   std::string_view type_;
   TimePoint last_heartbeat_;
+  http::ResponseHold hold_{request_.exchange.response_account()};
 };
 
 }  // namespace gabion::gateway::swift::front

@@ -53,6 +53,12 @@ void Report::add_failure(std::string_view name, int item_status, std::string pro
   if (status != 502) status = item_status >= 500 ? 502 : 400;
 }
 
+std::size_t Report::memory() const {
+  std::size_t bytes = 0;
+  for (const auto& failure : failures) bytes += 2 * (sizeof(failure) + failure.first.size() + failure.second.size());
+  return bytes;
+}
+
 std::string Report::render(std::string_view type) const {
   if (type.ends_with("/json")) return json_report(*this);
   if (type.ends_with("/xml")) return xml_report(*this);

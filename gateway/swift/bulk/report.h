@@ -19,6 +19,8 @@ struct Report {
   void add_failure(std::string_view name, int item_status, std::string problem);
   // `type` is one of kReportTypes. XML has no declaration, as that must precede any heartbeat.
   std::string render(std::string_view type) const;
+  // Of the failures and their text.
+  std::size_t memory() const;
 
   std::string_view root;                                           // the XML element: "delete"
   std::vector<std::pair<std::string_view, std::uint64_t>> counts;  // "Number Deleted"

@@ -1,6 +1,7 @@
 // GET and HEAD of a container: its objects, the direct children of a `path`, or its versions.
 #include <algorithm>
 
+#include "gateway/objects/page_memory.h"
 #include "gateway/objects/versions.h"
 #include "gateway/swift/container/container_settings.h"
 #include "gateway/swift/formats.h"
@@ -114,7 +115,7 @@ task<Outcome<>> write_objects(const Service& service, const Request& request, co
       CO_CHECK(co_await replace_subdirs(service, request, query, page));
     }
     write_merged(writer, request, page.objects, page.common_prefixes, query.reverse);
-    CO_CHECK(writer.count_memory());
+    CO_CHECK(objects::count_kept_pages(request, writer.bytes()));
     if (!page.truncated) break;
     (query.reverse ? list.before : list.after) = std::move(page.last);
   }
@@ -145,7 +146,7 @@ task<Outcome<>> write_versions(const Service& service, const Request& request, c
       if (removed + std::erase_if(page.common_prefixes, is_past) > 0) page.truncated = false;
     }
     write_merged(writer, request, page.versions, page.common_prefixes, query.reverse);
-    CO_CHECK(writer.count_memory());
+    CO_CHECK(objects::count_kept_pages(request, writer.bytes()));
     if (!page.truncated) break;
     list.key_marker = std::move(page.next_key_marker);
     list.version_marker = std::move(page.next_version_marker);
@@ -167,14 +168,14 @@ task<Outcome<>> get_container(const Service& service, Request& request) {
   const objects::Intent intent(versions ? "s3:ListBucketVersions" : "s3:ListBucket");
   CO_CHECK(co_await service.layer.buckets.open(request, container, intent));
   CO_TRY(const ListingQuery query, read_listing_query(request, versions));
-  ListingWriter writer(request, query.type, "container", container.name);
+  ListingWriter writer(query.type, "container", container.name);
   if (lists) CO_CHECK(co_await (versions ? write_versions : write_objects)(service, request, query, writer));
   const std::vector<metadata::Bucket> records{request.bucket.record};
   CO_TRY(const auto sizes, co_await service.layer.buckets.sizes(request, records));
   CO_CHECK(co_await set_container_headers(service, request));
   request.set_header("X-Container-Object-Count", std::to_string(sizes.front().objects));
   request.set_header("X-Container-Bytes-Used", std::to_string(sizes.front().bytes));
-  co_return co_await writer.respond();
+  co_return co_await writer.respond(request);
 }
 
 }  // namespace gabion::gateway::swift

@@ -4,6 +4,7 @@
 #include "common/async.h"
 #include "common/text.h"
 #include "gateway/objects/inner_call.h"
+#include "gateway/objects/page_memory.h"
 #include "gateway/objects/retention.h"
 #include "gateway/objects/versions.h"
 #include "gateway/swift/formats.h"
@@ -146,6 +147,7 @@ class LargeObjectDeletion {
 
   task<Outcome<>> remove_together(std::vector<ObjectPath> paths, std::optional<std::string> version) {
     if (!co_await request_.keep_alive()) co_return Failure(s3::kIncompleteBody);
+    CO_CHECK(co_await objects::reserve_for_response(request_, hold_, request_.report.memory(), http::ResponseUse::page));
     const objects::Standby standby(request_);
     std::vector<task<Outcome<>>> removals;
     removals.reserve(paths.size());
@@ -188,6 +190,7 @@ class LargeObjectDeletion {
 
   const Service& service_;
   Request& request_;
+  http::ResponseHold hold_{request_.exchange.response_account()};  // for the report
   std::set<ObjectPath> seen_;
   std::optional<Failure> first_failure_;
   std::uint64_t deleted_ = 0;

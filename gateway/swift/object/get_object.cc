@@ -3,6 +3,7 @@
 
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
+#include "gateway/http/response_memory.h"
 #include "gateway/objects/versions.h"
 #include "gateway/swift/formats.h"
 #include "gateway/swift/object/large_objects.h"
@@ -15,7 +16,7 @@ namespace gabion::gateway::swift {
 namespace {
 
 // A body up to this size is read before the head is sent, so that it takes one write.
-constexpr std::uint64_t kBufferedBytesMax = 64 * KiB;
+constexpr std::uint64_t kBufferedBytesMax = http::kUncountedResponseBytes;
 constexpr int kReadAttempts = 4;  // while other clients replace the object
 
 // One response. Its headers are set only when the first bytes have been read, so that an earlier failure is a clean error.

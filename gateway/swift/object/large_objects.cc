@@ -4,6 +4,7 @@
 
 #include <map>
 
+#include "gateway/objects/page_memory.h"
 #include "gateway/swift/formats.h"
 #include "gateway/swift/object/object_headers.h"
 #include "gateway/swift/object/writing.h"
@@ -69,8 +70,13 @@ task<Outcome<std::vector<objects::Segment>>> check_segments(const Service& servi
     const std::string_view problem = fit_segment(entry, &entry == &entries.back(), segment);
     if (!problem.empty()) request.report.add_failure(entry.written_path, 400, std::string(problem));
   }
-  if (!request.report.failures.empty()) co_return Failure(kInvalidSegments);
-  co_return segments;
+  if (request.report.failures.empty()) co_return segments;
+  // The report is counted when it is sent, but cannot be refused then.
+  http::ResponseHold hold(request.exchange.response_account());
+  const Outcome<> counted = objects::count_for_response(hold, request.report.memory());
+  if (counted) co_return Failure(kInvalidSegments);
+  request.report.failures.clear();
+  co_return counted.error();
 }
 
 }  // namespace

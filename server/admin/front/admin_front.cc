@@ -80,13 +80,19 @@ AdminAnswer denied(const Error& why) {
   return answer;
 }
 
+// Reserves memory while the answer is built, so that only so many are built at once. Afterwards `hold` has the answer's size.
+task<AdminAnswer> counted_read(gateway::http::ResponseHold& hold, task<AdminAnswer> reading) {
+  constexpr std::size_t kEstimatedBytes = 2 * MiB;
+  const auto reserved = co_await hold.wait_to_grow(kEstimatedBytes, gateway::http::ResponseUse::estimate);
+  if (!reserved) co_return admin_error(reserved.error());
+  AdminAnswer answer = co_await std::move(reading);
+  hold.release();  // the estimate may have been granted on trial
+  if (hold.resize(answer.body.size())) co_return answer;
+  co_return admin_error(Error(Errc::exhausted, "the memory for responses is used up; try again later"));
+}
+
 // Without its last chunk, a client sees that the response is incomplete.
-task<Result<void>> send_streamed(gateway::http::Exchange& exchange, AdminAnswer answer) {
-  gateway::http::ResponseHold hold(exchange.response_account());
-  if (!hold.resize(answer.body.size())) {
-    answer = admin_error(Error(Errc::exhausted, "the memory for responses is used up; try again later"));
-    co_return co_await exchange.respond(answer.status, std::move(answer.body));
-  }
+task<Result<void>> send_streamed(gateway::http::Exchange& exchange, gateway::http::ResponseHold& hold, AdminAnswer answer) {
   CO_CHECK(co_await exchange.begin_chunked(answer.status));
   for (std::string piece = std::move(answer.body);;) {
     CO_CHECK(co_await exchange.write(Bytes::unowned(as_bytes(piece))));
@@ -224,6 +230,7 @@ task<void> AdminFront::handle(gateway::http::Exchange& exchange) {
   gateway::s3::Authentication who;
   auto body = co_await admitted(exchange, who);
   AdminRequest request;
+  gateway::http::ResponseHold hold(exchange.response_account());
   AdminAnswer answered;
   if (!body) {
     answered = body.error().code == Errc::denied ? denied(body.error()) : admin_error(body.error());
@@ -240,13 +247,17 @@ task<void> AdminFront::handle(gateway::http::Exchange& exchange) {
       request.head = &exchange.head();
       request.access_key = who.access_key;
     }
-    answered = co_await answer(exchange, request);
+    auto answering = answer(exchange, request);
+    // A trace mostly waits for requests.
+    const bool reserves = !changes_something(exchange.head()) && request.path != TraceApi::kPath;
+    auto counting = reserves ? counted_read(hold, std::move(answering)) : std::move(answering);
+    answered = co_await std::move(counting);
   }
   const auto recorded = co_await record(exchange, who, request.body, answered);
   if (!recorded) answered = admin_error(Error(Errc::unknown_outcome,
                                               "the request was executed but could not be recorded in the audit log"));
   exchange.set_header("Content-Type", "application/json");
-  auto sending = answered.rest ? send_streamed(exchange, std::move(answered))
+  auto sending = answered.rest ? send_streamed(exchange, hold, std::move(answered))
                                : exchange.respond(answered.status, std::move(answered.body));
   auto sent = co_await std::move(sending);
   (void)sent;  // the peer went away: nothing is left to do

@@ -57,11 +57,48 @@ TEST_CASE("response budget: a tenant leaves room for others, and can finish what
   w.holding("loud", 32 * MiB);
   auto& second = w.holding("loud", 32 * MiB);
   CHECK(w.responses == 64 * MiB);
-  CHECK(!w.request("loud").hold.resize(1 * MiB, page));
+  CHECK(!w.request("loud").hold.resize(22 * MiB, page));
   CHECK(second.hold.resize(64 * MiB, built));
   CHECK(!w.request("loud").hold.resize(1 * MiB, built));
   CHECK(w.request("loud").hold.resize(kUncountedResponseBytes, built));
   CHECK(w.request("quiet").hold.resize(20 * MiB, built));
+}
+
+TEST_CASE("response budget: what a request has reserved pays for its body, however little room is left") {
+  BudgetWorld w;
+  auto& admitted = w.holding("a", 8 * MiB);
+  w.holding("a", 56 * MiB);
+  w.holding("b", 48 * MiB);
+  ResponseHold body(&admitted.account);
+  CHECK(body.resize(8 * MiB, built));
+  CHECK(w.responses == 112 * MiB);
+  CHECK(!body.resize(9 * MiB, built));
+}
+
+TEST_CASE("response budget: a request that holds memory does not queue behind those that wait for it") {
+  BudgetWorld w;
+  w.holding("a", 32 * MiB);
+  auto& begun = w.holding("a", 32 * MiB);
+  auto& blocked = w.waiting("a", 60 * MiB, page);
+  REQUIRE(w.request("a").hold.resize(2 * MiB, estimate));  // the trial
+  w.world.run_for(1ms);
+  CHECK(w.world.run(begun.hold.wait_to_grow(40 * MiB, estimate)).has_value());
+  CHECK(!blocked.was_granted);
+  w.world.run_for(11s);
+}
+
+TEST_CASE("response budget: requests keep waiting while a slow client reads") {
+  BudgetWorld w;
+  auto& slow = w.holding("a", 64 * MiB);
+  slow.account.begin_sending();
+  auto& next = w.waiting("a", 64 * MiB, page);
+  for (int piece = 0; piece < 8; ++piece) {
+    w.world.run_for(1s);
+    slow.account.begin_sending();
+  }
+  slow.hold.release();
+  w.world.run_for(1ms);
+  CHECK(next.was_granted == true);
 }
 
 TEST_CASE("response budget: a response of any size is served, one at a time") {
@@ -90,7 +127,8 @@ TEST_CASE("response budget: transfers cannot take all room, nor tenants that of 
 TEST_CASE("response budget: requests wait in order while others are being built, until the timeout") {
   BudgetWorld w;
   auto& building = w.holding("a", 64 * MiB);
-  auto &first = w.waiting("a", 40 * MiB, page), &second = w.waiting("a", 40 * MiB, page);
+  REQUIRE(w.request("a").hold.resize(2 * MiB, estimate));  // the trial
+  auto &first = w.waiting("a", 40 * MiB, estimate), &second = w.waiting("a", 40 * MiB, estimate);
   w.world.run_for(9s);
   CHECK((!first.was_granted && !second.was_granted));
   building.hold.release();
@@ -110,10 +148,12 @@ TEST_CASE("response budget: beside clients that do not read, small pages take tu
   CHECK(small.hold.resize(1 * KiB, page));
   w.world.run_for(1ms);
   CHECK((large.was_granted == true && !behind.was_granted));
-  CHECK(!large.hold.resize(10 * MiB, page));
+  CHECK(!large.hold.resize(30 * MiB, page));
   large.hold.release();
   w.world.run_for(1ms);
   CHECK(behind.was_granted == false);
+  CHECK(!w.request("a").hold.resize(2 * MiB, estimate));
+  w.world.run_for(1s);
   CHECK(w.request("a").hold.resize(2 * MiB, estimate));
 }
 
