@@ -19,6 +19,8 @@ using metadata::cluster::GroupReport;
 using metadata::cluster::Heartbeat;
 using metadata::cluster::Orders;
 
+constexpr Duration kStarvedLag = std::chrono::milliseconds(100);
+
 std::uint32_t whole_ms(Duration duration) { return static_cast<std::uint32_t>(duration / std::chrono::milliseconds(1)); }
 
 }  // namespace
@@ -149,6 +151,7 @@ task<Heartbeat> ClusterDuties::report() {
   report_groups(heartbeat);
   report_activity(heartbeat);
   *heartbeat.mutable_links() = links_.report();
+  heartbeat.set_lag_ms(whole_ms(throttling_.pause(options_.clock.now())));
   if (const auto* const member = options_.metadata.member()) {
     // First, so that the rest is at least as new as a check that has ended.
     *heartbeat.mutable_copy_check() = copy_check_report(options_.self, *member, expected_, options_.drives);
@@ -156,7 +159,7 @@ task<Heartbeat> ClusterDuties::report() {
       heartbeat.add_unused_metadata_drives(std::move(path));
     }
     const metadata::MetadataStatus status = member->status();
-    heartbeat.set_lag_ms(whole_ms(status.group.lag));
+    if (status.group.lag >= kStarvedLag) heartbeat.set_lag_ms(whole_ms(status.group.lag));
     auto copies = status.log;
     const auto works = [](const auto& copy) { return copy.healthy; };
     heartbeat.set_metadata_failed(status.has_left_a_group || std::ranges::none_of(copies, works) ||

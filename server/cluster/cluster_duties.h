@@ -31,6 +31,7 @@
 #include "server/cluster/metadata_members.h"
 #include "server/cluster/metadata_report.h"
 #include "server/cluster/node_metadata.h"
+#include "server/cluster/throttle_watch.h"
 #include "server/keys/master_key.h"
 
 namespace gabion::serve {
@@ -104,6 +105,7 @@ class ClusterDuties {
   ExpectedDrives expected_;     // likewise
   std::map<std::uint64_t, gateway::data::TimeLeft> time_left_;  // likewise: of the jobs that run here
   metadata::cluster::LinkWatch links_;  // likewise
+  ThrottleWatch throttling_;            // likewise
   bool has_link_fault_ = false;         // likewise
   std::atomic<bool> is_cut_off_ = false;
   std::unique_ptr<Workers> workers_;

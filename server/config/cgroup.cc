@@ -58,13 +58,24 @@ void lower_limit(std::optional<std::uint64_t>& limit, std::optional<std::uint64_
   if (value && *value != 0) limit = std::min(limit.value_or(*value), *value);
 }
 
-std::optional<std::uint64_t> quota_in_processors(std::string_view quota_text, std::string_view period_text) {
+void add_quota(CgroupLimits& limits, std::string_view quota_text, std::string_view period_text, std::string_view statistics) {
   const auto quota = cgroup_number(quota_text), period = cgroup_number(period_text);
-  if (!quota || !period || *period == 0) return std::nullopt;
-  return *quota / *period + (*quota % *period != 0 ? 1 : 0);
+  if (!quota || !period || *period == 0) return;
+  lower_limit(limits.processors, *quota / *period + (*quota % *period != 0 ? 1 : 0));
+  constexpr std::string_view kThrottled = "nr_throttled ";
+  const std::size_t found = statistics.find(kThrottled);
+  if (*quota >= *period || found == std::string_view::npos) return;
+  const std::uint64_t throttled = cgroup_number(statistics.substr(found + kThrottled.size())).value_or(0);
+  if (throttled > limits.throttling.throttled_periods) limits.throttling = {*quota, *period, throttled};
 }
 
 }  // namespace
+
+std::string read_system_file(const std::string& path) {
+  std::ostringstream content;
+  content << std::ifstream(path).rdbuf();
+  return content.str();
+}
 
 CgroupLimits read_cgroup_limits(const ReadTextFile& read) {
   const std::string memberships = read("/proc/self/cgroup"), mounts = read("/proc/self/mountinfo");
@@ -74,25 +85,21 @@ CgroupLimits read_cgroup_limits(const ReadTextFile& read) {
     lower_limit(limits.memory_bytes, cgroup_number(read(directory + "/memory.high")));
     const std::string cpu = read(directory + "/cpu.max");  // "QUOTA PERIOD"
     if (const auto fields = split(cpu, ' '); fields.size() == 2) {
-      lower_limit(limits.processors, quota_in_processors(fields[0], fields[1]));
+      add_quota(limits, fields[0], fields[1], read(directory + "/cpu.stat"));
     }
   }
   for (const std::string& directory : cgroup_directories(memberships, mounts, "memory")) {
     lower_limit(limits.memory_bytes, cgroup_number(read(directory + "/memory.limit_in_bytes")));
   }
   for (const std::string& directory : cgroup_directories(memberships, mounts, "cpu")) {
-    lower_limit(limits.processors,
-                quota_in_processors(read(directory + "/cpu.cfs_quota_us"), read(directory + "/cpu.cfs_period_us")));
+    add_quota(limits, read(directory + "/cpu.cfs_quota_us"), read(directory + "/cpu.cfs_period_us"),
+              read(directory + "/cpu.stat"));
   }
   return limits;
 }
 
 const CgroupLimits& cgroup_limits() {
-  static const CgroupLimits limits = read_cgroup_limits([](const std::string& path) {
-    std::ostringstream content;
-    content << std::ifstream(path).rdbuf();
-    return content.str();
-  });
+  static const CgroupLimits limits = read_cgroup_limits(read_system_file);
   return limits;
 }
 

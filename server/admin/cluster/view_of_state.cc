@@ -99,13 +99,12 @@ void add_slow_drives(const NodeReport* report, std::vector<Problem>& problems) {
 }
 
 void add_slow_node(const NodeReport* report, std::vector<Problem>& problems) {
-  constexpr std::uint32_t kStarvedLagMs = 100;
   if (report == nullptr || !report->up) return;
   const std::string node = to_string(report->node);
   // On a starved node the drives look slow too.
-  if (report->lag_ms >= kStarvedLagMs) {
+  if (report->lag_ms != 0) {
     problems.push_back({Health::warn, "NODE_SLOW",
-                        fmt::format("{} is short of processor time: its work waits {} ms on average", node, report->lag_ms),
+                        fmt::format("{} is short of processor time: it waits about {} ms at a time", node, report->lag_ms),
                         "raise its CPU limit, or stop other programs on its machine; check that it does not swap", node});
   } else if (report->slow_sync_ms != 0) {
     problems.push_back({Health::warn, "NODE_SLOW",

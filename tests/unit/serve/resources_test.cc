@@ -4,6 +4,7 @@
 #include <map>
 
 #include "metadata/cluster/splits.h"
+#include "server/cluster/throttle_watch.h"
 #include "server/config/cgroup.h"
 #include "server/config/descriptors.h"
 #include "server/front/body_memory.h"
@@ -28,6 +29,22 @@ TEST_CASE("resources: the lowest cgroup v2 limit of the process and its ancestor
                                          {"/sys/fs/cgroup/system.slice/a:b.service/cpu.max", "max 100000\n"}});
   CHECK(limits.memory_bytes == 3000u);
   CHECK(limits.processors == 3u);
+}
+
+TEST_CASE("resources: a quota of less than one processor is reported while it is mostly used up") {
+  std::map<std::string, std::string> files = {
+      {"/proc/self/cgroup", "0::/\n"}, {"/proc/self/mountinfo", kUnifiedMount}, {"/sys/fs/cgroup/cpu.max", "10000 100000\n"}};
+  ThrottleWatch watch([&](const std::string& path) { return files[path]; });
+  TimePoint now;
+  const auto pause_ms_after = [&](int throttled) {
+    files["/sys/fs/cgroup/cpu.stat"] = "nr_periods 9000\nnr_throttled " + std::to_string(throttled) + "\nthrottled_usec 1\n";
+    return watch.pause(now += std::chrono::seconds(10)) / std::chrono::milliseconds(1);
+  };
+  CHECK(pause_ms_after(5000) == 0);
+  CHECK(pause_ms_after(5080) == 90);
+  CHECK(pause_ms_after(5100) == 0);
+  files["/sys/fs/cgroup/cpu.max"] = "200000 100000\n";
+  CHECK(pause_ms_after(5200) == 0);
 }
 
 TEST_CASE("resources: cgroup limits are found inside containers") {
