@@ -1,6 +1,7 @@
 #include "server/cluster/drive_choices.h"
 
 #include <algorithm>
+#include <set>
 
 #include "common/disk/devices.h"
 #include "metadata/cluster/layout.h"
@@ -21,6 +22,16 @@ std::pair<bool, std::uint64_t> fitness_for_copy(const FoundDrive& drive, const s
     return other.has_copy && other.is_well && have_common_device(other.device, drive.device);
   };
   return {is_block_storage(drive.device) && std::ranges::none_of(drives, has_copy_there), drive.available};
+}
+
+// How many copies of the metadata lie on the same device as an earlier one.
+std::size_t copies_sharing_devices(const std::vector<FoundDrive>& drives) {
+  std::vector<DeviceLocation> locations;
+  for (const FoundDrive& drive : drives) {
+    if (drive.has_copy && is_block_storage(drive.device)) locations.push_back({.machine = "own", .device = drive.device});
+  }
+  const std::vector<std::size_t> groups = device_groups(locations);
+  return groups.size() - std::set(groups.begin(), groups.end()).size();
 }
 
 }  // namespace
@@ -91,6 +102,11 @@ CopyPlan plan_copies(const metadata::ClusterState& state, NodeId node, const Cop
   // A sick drive may come back with its copy, so it is not replaced. But a last copy gets a second one: what is acknowledged
   // meanwhile must survive the loss of one more drive.
   if (is_any_sick && !is_copy_leaving) wanted = std::min(wanted, plan.policy.kept);
+  // Copies on one device count once while another device has none. They stay, as nothing is gained by removing them.
+  const bool can_spread = best != nullptr && fitness_for_copy(*best, facts.drives).first;
+  if (can_spread && !is_any_sick && !metadata::cluster::has_dedicated_drives(state, node)) {
+    copies -= std::min(copies, copies_sharing_devices(facts.drives));
+  }
   if (dedicated != nullptr)
     plan.further = dedicated->id;
   else if (copies < wanted && best != nullptr)

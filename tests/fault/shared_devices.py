@@ -64,6 +64,16 @@ def check_three_devices(directory, pools):
         check_sweep(ledger, server.s3(), "on two devices of three")
 
 
+def check_growth_to_other_devices(directory, pools):
+    server, ledger = filled(directory / "grown", drives=subvolumes(pools[0], "f", 4), count=1)
+    for added in subvolumes(pools[1], "g", 2) + subvolumes(pools[2], "h", 1):
+        admin(server, "drive", "add", "n1", str(added), "--yes", "--wait")
+        server.drives.append(added)
+    wait_settled(server, lambda status: status["redundancy"]["survivesDevices"] == 1, seconds=120)
+    check_sweep(ledger, server.s3(), "after growth")
+    server.stop()
+
+
 def body(directory):
     need("mkfs.btrfs", "btrfs")
     need_loop_devices()
@@ -76,6 +86,7 @@ def body(directory):
         check_one_device(directory, pools[0])
         check_two_devices(directory, pools)
         check_three_devices(directory, pools)
+        check_growth_to_other_devices(directory, pools)
 
 
 if __name__ == "__main__":

@@ -68,6 +68,21 @@ TEST_CASE("a further copy goes to a device that has none, although another has m
   CHECK(plan_copies(state, kChoosingNode, facts).further == drive_id(2));
 }
 
+TEST_CASE("copies that share a device get further ones on the other devices, until as many devices have one as are wanted") {
+  const auto copies_on = [](std::string_view letters) {
+    CopyFacts facts;
+    for (std::size_t i = 0; i < letters.size(); ++i) {
+      facts.drives.push_back({drive_id(i + 1), true, i < 3, GiB, std::string("sd") + letters[i]});
+    }
+    return copies_in_the_end(cluster_of(1, 6), facts);
+  };
+  CHECK(copies_on("aaaaaa") == 3);
+  CHECK(copies_on("abcabd") == 3);
+  CHECK(copies_on("aabbbb") == 3);
+  CHECK(copies_on("aaabbb") == 4);
+  CHECK(copies_on("aaabcd") == 5);
+}
+
 TEST_CASE("a single node starts with any drives from which its code can read, and never with none") {
   for (unsigned drives = 1; drives <= kChosenDrivesMax; ++drives) {
     const metadata::ClusterState state = cluster_of(1, drives);
