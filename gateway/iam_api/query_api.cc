@@ -161,14 +161,14 @@ task<ApiResult<std::string>> QueryApi::serve(http::Exchange& exchange, AuditedCa
   if (action->service != Service::iam || audited.changes_something()) {
     co_return co_await run(exchange, *action, *parameters, std::move(caller));
   }
-  // A read waits for its turn in the memory budget. If it does not fit, it is repeated when there is room. The exchange counts it
-  // from then on.
+  // A read that does not fit into the memory budget is repeated when there is room. The exchange counts it from then on.
+  constexpr std::size_t kEstimatedBytes = 4 * MiB;
   http::ResponseHold hold(exchange.response_account());
-  CO_CHECK(for_api(co_await hold.wait_to_grow(1 * MiB, http::ResponseUse::estimate)));
-  hold.release();
-  for (;;) {
+  CO_CHECK(for_api(co_await hold.wait_to_grow(kEstimatedBytes, http::ResponseUse::estimate)));
+  for (bool is_estimated = true;; is_estimated = false) {
     CO_TRY(std::string document, co_await run(exchange, *action, *parameters, caller));
     const std::size_t bytes = document.size();
+    if (is_estimated) hold.release();  // it may have been granted on trial
     if (hold.resize(bytes, http::ResponseUse::page)) co_return document;
     std::string().swap(document);
     hold.release();

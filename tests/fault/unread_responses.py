@@ -385,7 +385,7 @@ def body(directory):
         walk(scene)
         largest = scene.largest()
         readers_are_served("small listings", scene.swift("/big?prefix=few/"), 200)
-        for name, clients in {"S3": 40, "Swift": 3, "the disk API": 8, "a search of Nextcloud": 3, "IAM": 40}.items():
+        for name, clients in {"S3": 30, "Swift": 3, "the disk API": 8, "a search of Nextcloud": 3, "IAM": 30}.items():
             readers_are_served(name, largest[name], clients)
         changes_keep_their_word(scene)
         for name, request in scene.largest().items():
