@@ -182,6 +182,7 @@ template <class Oldest>
 std::uint64_t Registry::settled_ring(Oldest oldest) const {
   std::uint64_t ring = known_ring_;
   for (const auto& [node, known] : known_) {
+    if (is_blamed(node)) continue;  // it counts as down, and may report through a relay without ever getting a newer ring
     if (up(node)) ring = std::min(ring, oldest(heard_.at(node).last));
     else if (!known.out && silence(node) < down_after_) return 0;
   }

@@ -1,5 +1,7 @@
 // Which node is blamed for failed probes, and what the leader makes of it.
 #include "metadata/cluster/link_faults.h"
+#include "metadata/cluster/registry.h"
+#include "tests/support/sim/sim.h"
 
 #include "metadata/cluster/link_watch.h"
 #include "tests/unit/cluster/control_world.h"
@@ -180,4 +182,31 @@ TEST_CASE("links: a restart is no fault, but a node that returns behind a firewa
 }
 
 }  // namespace
+TEST_CASE("links: a node that counts as down holds up no rebalance with the old ring that it reports through a relay") {
+  sim::SimWorld world(1);
+  Registry registry(world.clock(), world.rng(), std::chrono::seconds(5));
+  ClusterState state;
+  for (std::uint32_t node = 1; node <= 4; ++node) state.add_nodes()->set_id(node);
+  registry.set_state(state, 1);
+  registry.set_known_ring(8);
+  HeartbeatReply reply;
+  for (std::uint32_t second = 1; second <= 20; ++second) {
+    world.run(world.clock().sleep(std::chrono::seconds(1)));
+    for (std::uint32_t node = 1; node <= 4; ++node) {
+      Heartbeat heartbeat;
+      heartbeat.set_ring_epoch(node == 4 ? 7 : 8);
+      heartbeat.mutable_links()->set_running_ms(1000 * second);
+      if (node != 4) {
+        LinkReport::Failure& failure = *heartbeat.mutable_links()->add_failures();
+        failure.set_node(4);
+        failure.set_duration_ms(1000 * second);
+      }
+      reply = registry.receive(NodeId{node}, std::move(heartbeat));
+    }
+    if (second == 1) CHECK(reply.movers_ring() == 7);
+  }
+  CHECK(reply.movers_ring() == 8);
+  CHECK(reply.writers_ring() == 8);
+}
+
 }  // namespace gabion::metadata::cluster::test
