@@ -27,6 +27,7 @@ class JobWaits {
       if (has_counted_all) add_uploads(job);
     } else if (seen.kind == JobKind::scrub) {
       if (metadata::cluster::all_finished(job)) add_metadata_checks();
+      add_absent_workers(seen);
     } else if (add_earlier_work(job)) {
       return causes_.front();
     } else if (seen.kind == JobKind::reencode && seen.failed_blocks != 0) {
@@ -88,7 +89,16 @@ class JobWaits {
       down.push_back(std::move(name));
     }
     add("{} (down)", down);
+    add("the broken links of {}", nodes([](const NodeView& node) { return !node.out && !node.cut_from.empty(); }));
     if (down.empty()) add("{} (marked out)", nodes([](const NodeView& node) { return node.chunkserver && node.awaited; }));
+  }
+
+  // Only the node itself can scrub its drives.
+  void add_absent_workers(const JobView& seen) {
+    add("{} (down)", nodes([&](const NodeView& node) {
+          const auto worker = std::ranges::find(seen.workers, node.id, &WorkerView::node);
+          return !node.up && worker != seen.workers.end() && !worker->finished;
+        }));
   }
 
   void add_uploads(const metadata::Job& job) {

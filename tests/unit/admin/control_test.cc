@@ -86,6 +86,10 @@ TEST_CASE("a job that cannot progress says what it waits for") {
   CHECK(waits() == "n5, n4/disk2 (down)");
   rig.reports[4].up = rig.reports[3].drives[1].up = true;
   CHECK(waits() == "n6 (marked out)");
+  rig.reports[1].link_fault.peers = {NodeId{5}};
+  rig.reports[4].link_fault.peers = {NodeId{2}};
+  CHECK(waits() == "the broken links of n2, n5; n6 (marked out)");
+  rig.reports[1].link_fault = rig.reports[4].link_fault = {};
   rig.reports[0].jobs.clear();
   rig.reports[1].oldest_write_ring = state.ring_epoch() - 1;
   rig.reports[2].drives[0].available = GiB;
@@ -94,6 +98,16 @@ TEST_CASE("a job that cannot progress says what it waits for") {
   view.groups.push_back({.group = 7, .members = {}, .lost = true});
   serve::explain_waiting_jobs(state, {}, view);
   CHECK(view.jobs.end()[-2].waiting_for == "room on n3/disk1; a leader of metadata group 7");
+}
+
+TEST_CASE("a scrub names the node that it waits for") {
+  ControlRig rig;
+  metadata::ClusterState state = rig.state().state;
+  metadata::cluster::start_job(state, metadata::JOB_SCRUB, "by schedule", {});
+  rig.store(state, rig.state().version);
+  CHECK(rig.view().jobs.back().waiting_for.empty());
+  rig.reports[4].up = false;
+  CHECK(rig.view().jobs.back().waiting_for == "n5 (down)");
 }
 
 TEST_CASE("a split is planned, decided once and seen") {
