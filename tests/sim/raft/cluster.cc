@@ -363,9 +363,10 @@ LivenessPhase::Subject Cluster::liveness_subject() {
   return subject;
 }
 
-void Cluster::check_liveness() {
+std::size_t Cluster::check_liveness() {
   stop_clients();  // slow commits would leave too many outcomes unknown for the oracle
   if (const std::string violation = liveness_.run(); !violation.empty()) oracle_.broken(violation + ":" + describe());
+  return liveness_.member_changes();
 }
 
 void Cluster::converge() {

@@ -71,8 +71,8 @@ class Cluster {
   bool run(task<void> work, Duration limit = std::chrono::seconds(120));
 
   // --- The end ---
-  // Runs the LivenessPhase.
-  void check_liveness();
+  // Runs the LivenessPhase, and returns how often the members changed in it.
+  std::size_t check_liveness();
   // No faults any more: all machines run, and all links work. The group must come to serve, and all members to be equal.
   // What is not so is a broken promise.
   void converge();

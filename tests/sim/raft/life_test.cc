@@ -13,6 +13,7 @@ using metadata::test::be_quiet;
 
 struct Total {
   std::size_t lives = 0, acknowledged = 0, entries = 0, installs = 0, terms = 0, undecided = 0;
+  std::size_t liveness_installs = 0, liveness_member_changes = 0;
   void add(const LifeStory& story) {
     ++lives;
     acknowledged += story.acknowledged;
@@ -20,6 +21,8 @@ struct Total {
     installs += story.installs;
     terms += story.terms;
     undecided += story.undecided;
+    liveness_installs += story.liveness_installs;
+    liveness_member_changes += story.liveness_member_changes;
   }
 };
 
@@ -52,6 +55,9 @@ TEST_CASE("no promise of the group is broken, whatever some troubles do") {
   CHECK(total.terms > total.lives);
   CHECK(total.acknowledged > 50 * total.lives);
   CHECK(total.undecided == 0);
+  if (total.lives < 250) return;
+  CHECK(total.liveness_installs > 10);
+  CHECK(total.liveness_member_changes > 2);
 }
 
 TEST_CASE("no promise of the group is broken by all troubles at once") { live_all(75, Troubles()); }

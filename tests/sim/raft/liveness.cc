@@ -26,7 +26,9 @@ void LivenessPhase::observe() {
     for (GroupStatus& status : subject_.replicas(node_at(i))) {
       if (!knows_members(status) || status.members_index == 0) continue;
       GroupStatus& newest = newest_[status.group];
-      if (status.members_index > newest.members_index) newest = std::move(status);
+      if (status.members_index <= newest.members_index) continue;
+      if (newest.members_index != 0) ++member_changes_;
+      newest = std::move(status);
     }
   }
 }
@@ -119,10 +121,12 @@ std::optional<GroupId> LivenessPhase::unserved_group() const {
 
 Duration LivenessPhase::limit() const { return slowness_ == Slowness::none ? kUsualLimit : kSlowLimit * subject_.election; }
 
-std::string LivenessPhase::run() {
+std::string LivenessPhase::run(const std::function<std::string()>& check_more) {
   constexpr Slowness kKinds[] = {Slowness::none, Slowness::none, Slowness::syncs, Slowness::processors};
   constexpr const char* kNames[] = {"", " with slow syncs", " with starved processors"};
   slowness_ = kKinds[choices_.below(std::size(kKinds))];
+  observe();
+  member_changes_ = 0;
   healed_.clear();
   served_.clear();
   // The healed nodes begin to catch up, perhaps from a node that then crashes.
@@ -139,6 +143,12 @@ std::string LivenessPhase::run() {
     start_probes();
     is_sound = advance();
   }
+  GABION_CHECK(!newest_.empty() || !is_sound, "the liveness phase knows a group");
+  std::string violation;
+  if (const auto group = unserved_group(); is_sound && group)
+    violation = fmt::format("group {} does not serve", *group);
+  else if (is_sound && check_more)
+    violation = check_more();
   next_pause_.clear();
   std::string names;
   for (const NodeId node : healed_) {
@@ -146,9 +156,8 @@ std::string LivenessPhase::run() {
     names += " " + to_string(node);
   }
   network_.heal_among({});
-  const auto group = unserved_group();
-  if (!is_sound || !group) return {};
-  return fmt::format("group {} does not serve with the healed quorum{}{}", *group, names, kNames[static_cast<int>(slowness_)]);
+  if (violation.empty()) return {};
+  return fmt::format("{} with the healed quorum{}{}", violation, names, kNames[static_cast<int>(slowness_)]);
 }
 
 }  // namespace gabion::metadata::raft::test

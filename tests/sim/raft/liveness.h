@@ -35,8 +35,12 @@ class LivenessPhase {
 
   // Learns the committed members of the groups. Call it regularly during the faults.
   void observe();
-  // Returns the violation, or an empty string. The caller heals the rest of the cluster afterwards.
-  std::string run();
+  // Returns the violation, or an empty string. Once all groups serve, `check_more` may look for one in the same conditions, and
+  // passes time with advance(). The caller heals the rest of the cluster afterwards.
+  std::string run(const std::function<std::string()>& check_more = {});
+  // Of all groups, since run() began.
+  std::size_t member_changes() const { return member_changes_; }
+  bool advance();  // by a tenth of an election timeout; false as for Subject::run_for
 
  private:
   enum class Slowness { none, syncs, processors };
@@ -45,7 +49,6 @@ class LivenessPhase {
   void heal_quorum_of(const GroupStatus& status);
   bool has_left(NodeId node, GroupId group) const;
   void heal(NodeId node);
-  bool advance();
   void start_probes();
   task<void> probe(NodeId node, GroupId group);
   std::optional<GroupId> unserved_group() const;
@@ -58,6 +61,7 @@ class LivenessPhase {
   SeededRng choices_;
   const Subject subject_;
   std::map<GroupId, GroupStatus> newest_;  // with the newest committed members
+  std::size_t member_changes_ = 0;
   Slowness slowness_ = Slowness::none;
   std::set<NodeId> healed_;
   std::map<NodeId, TimePoint> next_pause_;  // of the starved nodes

@@ -36,11 +36,15 @@ LifeStory live(const LifeOptions& options) {
   cluster->start_clients(3 + choices.below(6));
   cluster->run_for(2s);
   nemesis.rage(options.lasts);
-  if (options.checks_liveness && !cluster->oracle().failure()) cluster->check_liveness();
-  if (!cluster->oracle().failure()) cluster->converge();
-  const bool closed = cluster->close();
   LifeStory story;
   const Oracle& oracle = cluster->oracle();
+  if (options.checks_liveness && !oracle.failure()) {
+    const std::size_t installs = oracle.installs();
+    story.liveness_member_changes = cluster->check_liveness();
+    story.liveness_installs = oracle.installs() - installs;
+  }
+  if (!oracle.failure()) cluster->converge();
+  const bool closed = cluster->close();
   story.failure = oracle.failure().value_or(closed ? "" : "it does not stop");
   story.troubles = nemesis.list();
   story.acknowledged = oracle.acknowledgements();

@@ -18,6 +18,7 @@ struct LifeStory {
   std::string failure;  // empty: all promises were kept
   std::string troubles;
   std::size_t acknowledged = 0, entries = 0, installs = 0, terms = 0, undecided = 0;
+  std::size_t liveness_installs = 0, liveness_member_changes = 0;  // during the LivenessPhase
   std::uint64_t fingerprint = 0;
 };
 

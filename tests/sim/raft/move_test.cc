@@ -16,6 +16,7 @@ using namespace std::chrono_literals;
 
 struct MoveTotal {
   std::size_t acknowledged = 0, splits = 0, drops = 0, returns = 0, crashes = 0, lives = 0, merges = 0;
+  LivenessEvents liveness;
 };
 
 // Each trouble is armed with a chance of `in_four`/4. Returns the first broken promise.
@@ -34,6 +35,7 @@ std::string live_placed(std::uint64_t seed, std::uint64_t in_four, MoveTotal& to
   total.returns += cluster->returns();
   total.crashes += cluster->crashes();
   total.merges += cluster->merges();
+  total.liveness.add(cluster->liveness_events());
   ++total.lives;
   // NOLINTNEXTLINE(bugprone-unused-return-value): something in it still waits, so it must stay
   if (!closed) static_cast<void>(cluster.release());
@@ -209,6 +211,7 @@ TEST_CASE("ranges split and replicas move in some troubles, and nothing is lost 
   if (total.lives < 8) return;
   CHECK(total.drops > total.lives);
   CHECK(total.returns > 0);
+  CHECK(total.liveness.member_changes > 0);
 }
 
 TEST_CASE("ranges split and replicas move in all troubles at once, and nothing is lost or done twice") { live_all_placed(4, 4); }
@@ -216,6 +219,7 @@ TEST_CASE("ranges split and replicas move in all troubles at once, and nothing i
 TEST_CASE("ranges merge in some troubles, nothing is lost, and no machine keeps a merged group") {
   const MoveTotal total = live_all_placed(8, 2, true);
   CHECK(total.merges >= total.lives);
+  if (total.lives >= 8) CHECK(total.liveness.merges > 0);
 }
 
 TEST_CASE("the lives notice a replica that is dropped before its removal is committed") {

@@ -438,8 +438,11 @@ task<void> SplitCluster::check_all() {
 
 void SplitCluster::live_merges(const std::function<bool()>& calm) {
   checked_ = false;
-  spawn_task(merge_all());
-  for (int strikes = 0; strikes < 100 && !checked_ && failure_.empty(); ++strikes) {
+  // The merges meet faults from their beginning, and are often still under way in the liveness phase.
+  constexpr std::uint64_t kStrikesBefore = 10;
+  const std::uint64_t strikes = kStrikesBefore + 1 + choices_.below(20);
+  for (std::uint64_t struck = 0; struck < strikes && !checked_ && failure_.empty(); ++struck) {
+    if (struck == kStrikesBefore) spawn_task(merge_all());
     run_until([] { return false; }, std::chrono::milliseconds(10 + choices_.below(200)));
     strike();
     if (choices_.below(3) == 0) tend();

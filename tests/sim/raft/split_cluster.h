@@ -34,6 +34,16 @@ struct SplitTroubles {
   bool merges = false;       // with `placed`: then the troubles begin again, and all ranges are merged (split_merging.cc)
 };
 
+// What has happened during liveness phases.
+struct LivenessEvents {
+  std::size_t splits = 0, merges = 0, member_changes = 0;
+  void add(const LivenessEvents& other) {
+    splits += other.splits;
+    merges += other.merges;
+    member_changes += other.member_changes;
+  }
+};
+
 class SplitCluster {
  public:
   SplitCluster(std::uint64_t seed, SplitTroubles troubles);
@@ -51,6 +61,7 @@ class SplitCluster {
   std::size_t crashes() const { return crashes_; }
   std::size_t drops() const { return drops_; }
   std::size_t returns() const { return returns_; }  // of a group to a machine that had dropped it
+  const LivenessEvents& liveness_events() const { return liveness_events_; }
 
  private:
   struct Owner {  // of the keys from `start` on
@@ -163,6 +174,7 @@ class SplitCluster {
   std::string failure_;
   Gate gate_, closing_;
   std::optional<raft::test::LivenessPhase> liveness_;
+  LivenessEvents liveness_events_;
   std::uint64_t steps_ = 0;
 };
 

@@ -15,6 +15,7 @@ using namespace std::chrono_literals;
 
 struct SplitTotal {
   std::size_t acknowledged = 0, reads = 0, splits = 0, crashes = 0, lives = 0;
+  LivenessEvents liveness;
 };
 
 SplitTotal live_all(std::uint64_t usual, const std::function<SplitTroubles(Rng&)>& troubles) {
@@ -29,6 +30,7 @@ SplitTotal live_all(std::uint64_t usual, const std::function<SplitTroubles(Rng&)
     total.reads += cluster->reads();
     total.splits += cluster->splits();
     total.crashes += cluster->crashes();
+    total.liveness.add(cluster->liveness_events());
     ++total.lives;
     if (!failure.empty()) static_cast<void>(cluster.release());  // something in it may still wait, so it must stay
     INFO("GABION_SIM_SEED=" << seed << ": " << failure);
@@ -197,6 +199,7 @@ TEST_CASE("groups are divided in some troubles, and nothing is lost or done twic
   CHECK(total.splits == 3 * total.lives);
   if (total.lives < 20) return;
   CHECK(total.crashes > total.lives / 2);
+  CHECK(total.liveness.splits > 0);
 }
 
 TEST_CASE("groups are divided in all troubles at once, and nothing is lost or done twice") { live_all(15, all); }

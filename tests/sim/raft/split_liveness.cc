@@ -61,7 +61,9 @@ raft::test::LivenessPhase::Subject SplitCluster::liveness_subject() {
 }
 
 void SplitCluster::check_liveness() {
+  const std::size_t splits = splits_, merges = merges_;
   if (const std::string violation = liveness_->run(); !violation.empty()) broken(violation + describe());
+  liveness_events_.add({splits_ - splits, merges_ - merges, liveness_->member_changes()});
 }
 
 }  // namespace gabion::metadata::test

@@ -29,7 +29,7 @@ task<void> SplitCluster::merge_all() {
     const GroupId source = state_.ranges(place).group(), target = state_.ranges(place - 1).group();
     Command command;
     MergeRange& step = *command.mutable_merge_range();
-    step.set_id(++merges_);
+    step.set_id(merges_ + 1);
     step.set_idle_since_us(UINT64_MAX);
     step.set_step(MergeRange::FREEZE);
     const auto frozen = co_await commit_in(source, command);
@@ -40,6 +40,7 @@ task<void> SplitCluster::merge_all() {
     state_.mutable_merge()->set_id(step.id());
     state_.mutable_merge()->set_source(source);
     cluster::finish_merge(state_, step.id(), true);
+    ++merges_;
     co_await world_.clock().sleep(std::chrono::milliseconds(choices_.below(1500)));
   }
   for (const auto& [key, done] : written_) co_await read_back(key);
