@@ -1,5 +1,7 @@
 #include "tests/sim/cluster/cluster_node.h"
 
+#include "metadata/cluster/members.h"
+
 namespace gabion::test {
 
 using namespace gateway::data;  // NOLINT: what a node is made of
@@ -9,33 +11,15 @@ using metadata::cluster::Controller;
 using metadata::cluster::ControllerOptions;
 using std::chrono::seconds;
 
-ClusterNode::ClusterNode(ClusterShared& shared, NodeId self, MemoryMetadata* local)
-    : shared_(shared), self_(self), placement_(ring::Ring(), &epochs_), memory_(shared.world.clock(), 512 * MiB) {
+ClusterNode::ClusterNode(ClusterShared& shared, NodeId self)
+    : shared_(shared),
+      self_(self),
+      machine_(shared.machine(self)),
+      placement_(ring::Ring(), &epochs_),
+      memory_(shared.world.clock(), 512 * MiB) {
   sim::SimWorld& world = shared_.world;
-  metadata::ClusterMetadataOptions way;
-  way.self = self_;
-  way.local = local;
-  way.local_leader = [] { return kMetadataNode; };
-  way.peers = &shared_.network.peers(self_);
-  way.clock = &world.clock();
-  way.rng = &world.rng();
-  metadata_ = std::make_unique<metadata::ClusterMetadata>(std::move(way));
-  metadata_->set_members({kMetadataNode});
-  if (local != nullptr) {
-    metadata_service_ = std::make_unique<metadata::MetadataService>(
-        [local](metadata::GroupId) { return local; }, [](metadata::GroupId) { return kMetadataNode; });
-    router_.add({rpc::Method::metadata_commit, rpc::Method::metadata_read}, *metadata_service_);
-    ControllerOptions options;
-    options.self = self_;
-    options.metadata = local;
-    options.leader = [] { return kMetadataNode; };
-    options.clock = &world.clock();
-    options.rng = &world.rng();
-    options.out_after = shared_.out_after;
-    options.finish_early = shared_.finish_early;
-    controller_ = std::make_unique<Controller>(std::move(options));
-    router_.add({rpc::Method::heartbeat}, *controller_);
-  }
+  make_metadata();
+  if (uses_raft()) make_link_watch();
   router_.add({rpc::Method::shard_put, rpc::Method::shard_read, rpc::Method::shard_stat, rpc::Method::shard_remove,
                rpc::Method::shard_list, rpc::Method::drive_status},
               shards_);
@@ -58,13 +42,13 @@ ClusterNode::ClusterNode(ClusterShared& shared, NodeId self, MemoryMetadata* loc
   collect.kept_age = std::chrono::minutes(1);
   collect.loan_age = std::chrono::minutes(2);
   Controller* const controller = controller_.get();
-  collect.collects_here = [controller] { return controller != nullptr; };
+  collect.collects_here = [this] { return leads(); };
   collect.pinned_elsewhere = [controller](Context ctx) { return controller->pinned(ctx); };
   collector_ = std::make_unique<Collector>(*store_, std::move(collect));
   AgentOptions agent;
   agent.self = self_;
   agent.metadata = metadata_.get();
-  agent.leader = [] { return kMetadataNode; };
+  agent.leader = [this] { return leader(); };
   agent.peers = &shared_.network.peers(self_);
   agent.controller = controller_.get();
   agent.clock = &world.clock();
@@ -75,7 +59,79 @@ ClusterNode::ClusterNode(ClusterShared& shared, NodeId self, MemoryMetadata* loc
   epochs_.on_newer([this] { agent_->wake(); });
 }
 
-ClusterNode::~ClusterNode() { stop(); }
+ClusterNode::~ClusterNode() {
+  if (running_) stop();
+}
+
+void ClusterNode::make_metadata() {
+  sim::SimWorld& world = shared_.world;
+  MemoryMetadata* const local = is_voter() && !uses_raft() ? shared_.root().state : nullptr;
+  metadata::ClusterMetadataOptions way;
+  way.self = self_;
+  way.local = local;
+  way.local_leader = [] { return kMetadataNode; };
+  way.peers = &shared_.network.peers(self_);
+  way.clock = &world.clock();
+  way.rng = &world.rng();
+  metadata_ = std::make_unique<metadata::ClusterMetadata>(std::move(way));
+  metadata_->set_members(shared_.root().voters);
+  if (!is_voter()) return;
+  ControllerOptions options;
+  if (uses_raft()) {
+    make_replicas();
+    options.metadata = metadata_.get();
+    options.leader = [this] { return replicas_->status(metadata::kRootGroup).leader; };
+    options.term = [this] { return replicas_->status(metadata::kRootGroup).term; };
+  } else {
+    metadata_service_ = std::make_unique<metadata::MetadataService>([local](metadata::GroupId) { return local; },
+                                                                    [](metadata::GroupId) { return kMetadataNode; });
+    router_.add({rpc::Method::metadata_commit, rpc::Method::metadata_read}, *metadata_service_);
+    options.metadata = local;
+    options.leader = [] { return kMetadataNode; };
+  }
+  options.self = self_;
+  options.clock = &world.clock();
+  options.rng = &world.rng();
+  options.out_after = shared_.out_after;
+  options.finish_early = shared_.finish_early;
+  controller_ = std::make_unique<Controller>(std::move(options));
+  router_.add({rpc::Method::heartbeat}, *controller_);
+}
+
+void ClusterNode::make_replicas() {
+  constexpr std::uint64_t kEntryMemory = 2 * KiB;  // a replica soon needs a snapshot
+  replicas_ = std::make_unique<Replicas>(Replicas::Options{self_, shared_.world, machine_.processor.executor(),
+                                                           shared_.network.transport(self_), shared_.network.peers(self_),
+                                                           machine_.drive, shared_.groups, kEntryMemory});
+  router_.add({rpc::Method::metadata_commit, rpc::Method::metadata_read, rpc::Method::snapshot_open}, *replicas_);
+  serve::LeaderSpreadOptions spread;
+  spread.self = self_;
+  spread.groups = [this] { return replicas(); };
+  spread.hand_over = [this](Context ctx, serve::Handover step) { return replicas_->find(step.group)->transfer(ctx, step.to); };
+  spread.clock = &shared_.world.clock();
+  spread_ = std::make_unique<serve::LeaderSpread>(std::move(spread));
+}
+
+void ClusterNode::make_link_watch() {
+  using metadata::cluster::HeartbeatRelay, metadata::cluster::LinkWatch;
+  relay_ = std::make_unique<HeartbeatRelay>(
+      HeartbeatRelay::Options{shared_.network.peers(self_), [this] { return leader(); }, controller_.get()});
+  router_.add({rpc::Method::relayed_heartbeat}, *relay_);
+  links_ = std::make_unique<LinkWatch>(
+      LinkWatch::Options{self_, [this](NodeId node) { return probe(node); }, shared_.world.clock()});
+}
+
+task<rpc::ProbeResult> ClusterNode::probe(NodeId node) {
+  const Context ctx{.deadline = shared_.world.clock().now() + seconds(3)};
+  const auto reply = co_await shared_.network.peers(self_).find(node)->call(ctx, rpc::Method::probe, {}, {});
+  co_return reply.error().code == Errc::invalid ? rpc::ProbeResult::works : rpc::ProbeResult::no_connection;
+}
+
+NodeId ClusterNode::leader() const { return uses_raft() ? metadata_->leader() : kMetadataNode; }
+
+std::vector<metadata::raft::GroupStatus> ClusterNode::replicas() const {
+  return replicas_ && has_power_ ? replicas_->statuses() : std::vector<metadata::raft::GroupStatus>();
+}
 
 metadata::DriveInfo ClusterNode::add_drive() {
   chunkserver::DriveOptions options;
@@ -113,15 +169,21 @@ void ClusterNode::hand_drives_over() {
 
 metadata::NodeInfo ClusterNode::info() const {
   metadata::NodeInfo info;
-  info.set_metadata(self_ == kMetadataNode);
+  info.set_metadata(is_voter());
   info.set_gateway(true);
   info.set_chunkserver(!drives_.empty());
   return info;
 }
 
 void ClusterNode::start() {
-  const Executor executor = shared_.world.executor();
-  shared_.network.attach(self_, executor, [](NodeId, metadata::raft::GroupId, std::string) {}, &router_);
+  const Executor executor = machine_.processor.executor();
+  const auto receive = [this](NodeId from, metadata::GroupId group, std::string message) {
+    replicas_->receive(from, group, std::move(message));
+  };
+  shared_.network.attach(self_, executor, receive, &router_);
+  if (replicas_) spawn(executor, gate_, "replicas", replicas_->open());
+  if (spread_) spread_->start(executor);
+  if (links_) links_->start(executor);
   if (controller_) controller_->start(executor);
   repairer_->start(executor);
   rebalancer_->start(executor);
@@ -147,7 +209,10 @@ task<void> ClusterNode::end() {
   co_await store_->close();
   co_await memory_.close();
   if (controller_) co_await controller_->stop();
+  if (links_) co_await links_->stop();
+  if (spread_) co_await spread_->stop();
   shared_.network.disconnect(self_);
+  if (replicas_) co_await replicas_->stop();
   co_await shared_.network.drained(self_);
   for (auto& drive : drives_) {
     co_await drive->engine->stop();
@@ -156,12 +221,16 @@ task<void> ClusterNode::end() {
 }
 
 task<ClusterNode::Drives> ClusterNode::lose_power(sim::Crash how) {
+  has_power_ = false;
   for (auto& drive : drives_) drive->disk.cut_power_after(0);
+  machine_.drive.disk.cut_power_after(0);
+  static_cast<void>(machine_.drive.disk.sync_dir(""));  // the operation that the power cut hits
   shared_.network.isolate(self_);
   co_await clients_.close();
   co_await end();
   shared_.network.mend(self_);
   for (auto& drive : drives_) drive->crash(how);
+  machine_.drive.disk.crash(how);
   co_return std::move(drives_);
 }
 
@@ -207,6 +276,8 @@ task<void> ClusterNode::adopt(metadata::Metadata::VersionedClusterState current)
     layout.drives.push_back({id, store_of(id, NodeId{drive.node()})});
   }
   placement_.update(std::move(layout));
+  if (links_) links_->follow(state);
+  if (spread_) spread_->follow(state);
   co_return;
 }
 
@@ -225,40 +296,44 @@ task<metadata::cluster::Heartbeat> ClusterNode::report() {
     if (status) each.set_shard_bytes(status->shard_bytes);
   }
   report_jobs(heartbeat);
+  if (links_) *heartbeat.mutable_links() = links_->report();
+  for (const metadata::raft::GroupStatus& status : replicas()) {
+    if (status.leads) *heartbeat.add_groups() = metadata::cluster::report_of(status);
+  }
   co_return heartbeat;
 }
 
 void ClusterNode::report_jobs(metadata::cluster::Heartbeat& heartbeat) const {
-  const auto add = [&](const auto& progress, std::uint64_t done, std::uint64_t failed, bool ready) {
-    if (progress.job == 0) return;
-    metadata::cluster::JobReport& job = *heartbeat.add_jobs();
+  using metadata::cluster::JobReport;
+  JobReport unsent;
+  const auto add = [&](const auto& progress, std::uint64_t done, std::uint64_t total, std::uint64_t failed) -> JobReport& {
+    JobReport& job = progress.job == 0 ? unsent : *heartbeat.add_jobs();
     job.set_job(progress.job);
     job.set_share_index(progress.share.index);
     job.set_share_count(progress.share.count);
     job.set_blocks_done(done);
+    job.set_blocks_total(total);
     job.set_failed_blocks(failed);
-    job.set_ready(ready);
     job.set_finished(progress.finished);
+    return job;
   };
   const Rebalancer::Progress moved = rebalancer_->progress();
-  add(moved, moved.blocks_done, moved.failed_blocks, false);
+  add(moved, moved.blocks_done, moved.blocks_total, moved.failed_blocks)
+      .set_waits_for_drives(moved.waits_for_drives && !shared_.hides_waits);
   const Reencoder::Progress recoded = reencoder_->progress();
-  if (recoded.job != 0) {
-    metadata::cluster::JobReport& job = *heartbeat.add_jobs();
-    job.set_job(recoded.job);
-    job.set_share_index(recoded.share.index);
-    job.set_share_count(recoded.share.count);
-    job.set_blocks_done(recoded.blocks_done);
-    job.set_failed_blocks(recoded.failed_blocks);
-    job.set_finished(recoded.finished);
-  }
+  add(recoded, recoded.blocks_done, recoded.blocks_total, recoded.failed_blocks);
   const Scrubber::Progress scrubbed = scrubber_->progress();
-  add(scrubbed, scrubbed.shards_done, scrubbed.bad_shards, false);
+  add(scrubbed, scrubbed.shards_done, scrubbed.shards_total, scrubbed.bad_shards);
   const OrphanSweeper::Progress swept = sweeper_->progress();
-  add(swept, swept.shards_done, swept.drives_left_out, swept.ready);
+  add(swept, swept.shards_done, swept.shards_total, swept.drives_left_out).set_ready(swept.ready);
 }
 
 void ClusterNode::obey(const metadata::cluster::Orders& orders) {
+  if (links_) links_->set_suspects(orders.suspects);
+  if (spread_) {
+    spread_->hear(orders.leading);
+    spread_->set_unfit(orders.has_link_fault);
+  }
   repairer_->set_share({orders.repair_index, orders.repair_count});
   std::optional<Rebalancer::Assignment> move;
   if (const auto& work = orders.rebalance) {

@@ -1,5 +1,6 @@
 // One node of the simulated cluster: drives with the real engine on simulated disks, a gateway's data path with all its
-// background work, the agent, and on one node the metadata with the controller. Nodes speak over the simulated network only.
+// background work, the agent, and on the voters the metadata with the controller. Nodes speak over the simulated network only.
+// A single voter uses the metadata directly. Several use Raft, and then all nodes also watch their links.
 #pragma once
 
 #include <memory>
@@ -17,35 +18,53 @@
 #include "maintenance/scrub/scrub.h"
 #include "metadata/cluster/agent.h"
 #include "metadata/cluster/controller.h"
+#include "metadata/cluster/heartbeat_relay.h"
+#include "metadata/cluster/link_watch.h"
 #include "metadata/remote/cluster_metadata.h"
 #include "metadata/remote/metadata_service.h"
-#include "tests/support/fakes/memory_metadata.h"
+#include "server/cluster/leader_spread.h"
+#include "tests/sim/cluster/replicas.h"
 #include "tests/support/sim/sim_drive.h"
 #include "tests/support/sim/sim_network.h"
 
 namespace gabion::test {
 
+inline constexpr NodeId kMetadataNode{1};
+
+// What a node keeps over its restarts, beside its drives for shards.
+struct ClusterMachine {
+  explicit ClusterMachine(sim::SimWorld& world) : processor(world), drive(world) {}
+  sim::SimThread processor;
+  ReplicaDrive drive;
+};
+
 // What the nodes share: the world, and the secrets and deliberate bugs of the run.
 struct ClusterShared {
   ClusterShared(sim::SimWorld& w, sim::SimNetwork& n) : world(w), network(n), master_key(SecretKey::random(w.rng())) {}
+  ClusterMachine& machine(NodeId node) { return machines.try_emplace(node, world).first->second; }
+  SharedGroup& root() { return groups.front(); }
+
   sim::SimWorld& world;
   sim::SimNetwork& network;
   SecretKey master_key;
+  std::vector<SharedGroup> groups{{.voters = {kMetadataNode}}};  // only group 0
+  std::map<NodeId, ClusterMachine> machines;
+  bool hides_waits = false;
   bool finish_early = false;
   bool recode_unfenced = false;
   Duration out_after = std::chrono::seconds(60);
   Duration grace = std::chrono::seconds(5);
 };
 
-inline constexpr NodeId kMetadataNode{1};
-
 class ClusterNode {
  public:
-  // `metadata` is given to kMetadataNode alone.
-  ClusterNode(ClusterShared& shared, NodeId self, MemoryMetadata* metadata);
+  ClusterNode(ClusterShared& shared, NodeId self);
   ~ClusterNode();
 
   NodeId self() const { return self_; }
+  bool has_power() const { return has_power_; }
+  bool leads() const { return has_power_ && controller_ && controller_->leads(); }
+  std::vector<metadata::raft::GroupStatus> replicas() const;
   metadata::ClusterMetadata& metadata() { return *metadata_; }
   metadata::cluster::Controller& controller() { return *controller_; }
   gateway::data::BlockStore& store() { return *store_; }
@@ -68,6 +87,13 @@ class ClusterNode {
   Gate& clients() { return clients_; }
 
  private:
+  bool is_voter() const { return std::ranges::count(shared_.root().voters, self_) != 0; }
+  bool uses_raft() const { return shared_.root().voters.size() > 1; }
+  NodeId leader() const;
+  void make_metadata();
+  void make_replicas();
+  void make_link_watch();
+  task<rpc::ProbeResult> probe(NodeId node);
   task<void> end();
   task<metadata::cluster::Heartbeat> report();
   task<void> adopt(metadata::Metadata::VersionedClusterState current);
@@ -79,6 +105,7 @@ class ClusterNode {
 
   ClusterShared& shared_;
   const NodeId self_;
+  ClusterMachine& machine_;
   std::vector<std::unique_ptr<sim::SimDrive>> drives_;
   chunkserver::RingEpochs epochs_;
   chunkserver::ShardService shards_{epochs_};
@@ -86,6 +113,10 @@ class ClusterNode {
   std::unique_ptr<metadata::ClusterMetadata> metadata_;
   std::unique_ptr<metadata::MetadataService> metadata_service_;
   std::unique_ptr<metadata::cluster::Controller> controller_;
+  std::unique_ptr<Replicas> replicas_;
+  std::unique_ptr<serve::LeaderSpread> spread_;
+  std::unique_ptr<metadata::cluster::HeartbeatRelay> relay_;
+  std::unique_ptr<metadata::cluster::LinkWatch> links_;
   std::map<DriveId, std::unique_ptr<chunkserver::RemoteShardStore>> remotes_;
   gateway::data::Placement placement_;
   std::unique_ptr<gateway::data::KeyStore> keys_;
@@ -101,6 +132,7 @@ class ClusterNode {
   Gate gate_;
   Gate clients_;
   bool running_ = false;
+  bool has_power_ = true;
 };
 
 }  // namespace gabion::test

@@ -1,4 +1,4 @@
-// The block path of a cluster (invariants D1-D6, G1-G3, R1, R2, R4, L1) under faults and changes of the layout, and the
+// The block path of a cluster (invariants D1-D6, G1-G3, R1, R2, R4, L1, L2) under faults and changes of the layout, and the
 // mutations that its simulation must catch. GABION_SIM_SEEDS runs that many seeds, from GABION_SIM_FIRST on.
 #include <catch2/catch_test_macros.hpp>
 
@@ -40,6 +40,21 @@ TEST_CASE("no acknowledged object is lost while nodes come, go and fail, and eve
     INFO("GABION_SIM_FIRST=" << seed << " GABION_SIM_SEEDS=1: " << violation.value_or("nothing"));
     REQUIRE(!violation);
   }
+}
+
+TEST_CASE("a majority serves, and every job ends or says what it waits for, whatever state the other nodes are in") {
+  log::set_level(std::getenv("GABION_SIM_LOG") != nullptr ? log::Level::debug : log::Level::off);
+  const std::uint64_t first = number_from("GABION_SIM_FIRST", 1);
+  const std::uint64_t count = number_from("GABION_SIM_SEEDS", 6 * number_from("GABION_SIM_FACTOR", 1));
+  for (std::uint64_t seed = first; seed < first + count; ++seed) {
+    const auto violation = run_cluster_simulation({.seed = seed, .liveness = true});
+    INFO("GABION_SIM_FIRST=" << seed << " GABION_SIM_SEEDS=1: " << violation.value_or("nothing"));
+    REQUIRE(!violation);
+  }
+}
+
+TEST_CASE("a job that waits without saying so is caught") {
+  CHECK(catch_with_seeds({.liveness = true, .hides_waits = true}).find("claims to wait for \"\"") != std::string::npos);
 }
 
 TEST_CASE("a drive that was put back or lost its segments is rebuilt without a scrub") {

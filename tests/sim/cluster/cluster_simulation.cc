@@ -6,6 +6,7 @@
 #include "metadata/cluster/jobs.h"
 #include "metadata/level.h"
 #include "tests/sim/cluster/cluster_clients.h"
+#include "tests/sim/cluster/cluster_liveness.h"
 #include "tests/sim/cluster/cluster_node.h"
 #include "tests/sim/cluster/crowded_ring.h"
 #include "tests/sim/cluster/live_blocks.h"
@@ -38,6 +39,10 @@ class Simulation {
         ignores_lost_shards_(simulation.ignores_lost_shards) {
     shared_.finish_early = simulation.finish_early;
     shared_.recode_unfenced = simulation.recode_unfenced;
+    shared_.hides_waits = simulation.hides_waits;
+    shared_.root().state = &metadata_;
+    const std::uint32_t voters = !simulation.liveness ? 1 : rng().below(3) == 0 ? 5 : 3;
+    for (std::uint32_t n = 2; n <= voters; ++n) shared_.root().voters.push_back(NodeId{n});
     found();
   }
   ~Simulation() {
@@ -57,6 +62,15 @@ class Simulation {
   }
   std::optional<std::string> run_slow_readers() {
     world_.run(slow_readers());
+    return violation_;
+  }
+  std::optional<std::string> run_liveness() {
+    Gate gate;
+    start_workers(gate);
+    const std::string violation = ClusterLiveness(shared_, nodes_, bucket_, [this] { return start_any_job(); }).run();
+    if (!violation.empty()) violate("{}", violation);
+    world_.run(gate.close());
+    if (!violation_) settle("after the liveness phase");
     return violation_;
   }
 
@@ -102,8 +116,12 @@ class Simulation {
   }
 
   std::unique_ptr<ClusterNode> make_node(std::size_t at) {
-    const NodeId id{static_cast<std::uint32_t>(at + 1)};
-    return std::make_unique<ClusterNode>(shared_, id, id == kMetadataNode ? &metadata_ : nullptr);
+    return std::make_unique<ClusterNode>(shared_, NodeId{static_cast<std::uint32_t>(at + 1)});
+  }
+
+  cluster::Facts leaders_facts() {
+    const auto leader = std::ranges::find_if(nodes_, [](const auto& each) { return each->leads(); });
+    return (leader == nodes_.end() ? nodes_.front() : *leader)->controller().facts();
   }
 
   // Changes the layout if it is not refused, at once.
@@ -267,11 +285,19 @@ class Simulation {
     lost_.insert(drive->identity.drive);
   }
 
+  task<void> start_any_job() {
+    switch (rng().below(6)) {
+      case 0: return start_job(metadata::JOB_ORPHANS);
+      case 1: return start_job(metadata::JOB_SCRUB);
+      default: return change_layout();
+    }
+  }
+
   task<void> change_layout() {
     const metadata::ClusterState now = co_await state();
     const NodeId some = random_node();
     const DriveId drive = random_drive(now);
-    const cluster::Facts facts = nodes_[0]->controller().facts();
+    const cluster::Facts facts = leaders_facts();
     switch (rng().below(7)) {
       case 0: co_await grow(facts); break;
       case 1: co_await change([&](auto state) { return cluster::drain_node(std::move(state), some, facts); }); break;
@@ -303,7 +329,7 @@ class Simulation {
       co_return;
     }
     const NodeId where = random_node();
-    if (node(where).drives().size() >= 4) co_return;
+    if (!node(where).has_power() || node(where).drives().size() >= 4) co_return;
     std::vector<metadata::DriveInfo> drives;
     drives.push_back(node(where).add_drive());
     co_await change([&](auto state) { return cluster::add_drives(std::move(state), where, drives, facts); });
@@ -371,13 +397,17 @@ class Simulation {
 
   // --- Phases ---
 
-  task<void> chaos() {
-    Gate gate;
+  void start_workers(Gate& gate) {
     nodes_at_first_ = nodes_.size();
     workers_ = working_ = 2 * nodes_at_first_;
+    for (std::size_t i = 0; i < workers_; ++i) spawn(world_.executor(), gate, "worker", work(i, false));
+  }
+
+  task<void> chaos() {
+    Gate gate;
+    start_workers(gate);
     spawn(world_.executor(), gate, "operator", operate());
     spawn(world_.executor(), watching_, "watch", watch());
-    for (std::size_t i = 0; i < workers_; ++i) spawn(world_.executor(), gate, "worker", work(i, false));
     co_await gate.close();
     co_await call_off_faults();
   }
@@ -399,7 +429,7 @@ class Simulation {
     working_ = workers_;
     for (std::size_t i = 0; i < workers_; ++i) spawn(world_.executor(), gate, "worker", work(i, true));
     co_await world_.clock().sleep(seconds(20));
-    co_await grow(nodes_[0]->controller().facts());
+    co_await grow(leaders_facts());
     co_await world_.clock().sleep(seconds(20));
     co_await drain_until_the_class_is_narrower();
     co_await gate.close();
@@ -427,7 +457,7 @@ class Simulation {
 
   task<void> drain_until_the_class_is_narrower() {
     for (std::uint32_t n = 2; n <= nodes_.size(); ++n) {
-      const cluster::Facts facts = nodes_[0]->controller().facts();
+      const cluster::Facts facts = leaders_facts();
       co_await change([&](auto state) { return cluster::drain_node(std::move(state), NodeId{n}, facts); });
       const metadata::ClusterState now = co_await state();
       if (now.has_narrowing()) co_return;
@@ -473,7 +503,7 @@ class Simulation {
         if (job.kind() == kind && cluster::active(job)) return Error(Errc::conflict, "there is one");
       }
       cluster::Change change;
-      cluster::start_job(now, kind, "to be sure", nodes_[0]->controller().facts());
+      cluster::start_job(now, kind, "to be sure", leaders_facts());
       change.state = std::move(now);
       return change;
     });
@@ -491,7 +521,7 @@ class Simulation {
   task<void> add_a_drive() {
     std::vector<metadata::DriveInfo> drives;
     drives.push_back(nodes_[0]->add_drive());
-    const cluster::Facts facts = nodes_[0]->controller().facts();
+    const cluster::Facts facts = leaders_facts();
     co_await change([&](auto state) { return cluster::add_drives(std::move(state), kMetadataNode, drives, facts); });
   }
   task<std::string> unsettled() {
@@ -528,7 +558,7 @@ class Simulation {
   void leave() {
     for (std::uint32_t n = 2; n <= nodes_.size(); ++n) {
       const NodeId leaver{n};
-      const cluster::Facts facts = nodes_[0]->controller().facts();
+      const cluster::Facts facts = leaders_facts();
       const bool draining =
           world_.run(change([&](auto state) { return cluster::drain_node(std::move(state), leaver, facts); }));
       if (!draining) continue;
@@ -568,7 +598,8 @@ class Simulation {
   std::set<DriveId> off_;  // of the node that has no power now
   Gate watching_;
   std::optional<std::string> violation_;
-  ClusterClients clients_{world_, make_bucket(), violation_};
+  const metadata::BucketId bucket_ = make_bucket();
+  ClusterClients clients_{world_, bucket_, violation_};
   std::size_t nodes_at_first_ = 0, workers_ = 0, working_ = 0;
   std::set<NodeId> left_;  // nodes that were removed at last
   bool disaster_done_ = false;
@@ -579,6 +610,7 @@ class Simulation {
 
 std::optional<std::string> run_cluster_simulation(const ClusterSimulation& simulation) {
   Simulation run(simulation);
+  if (simulation.liveness) return run.run_liveness();
   return simulation.only_slow_readers ? run.run_slow_readers() : run.run();
 }
 

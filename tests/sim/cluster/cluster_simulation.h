@@ -32,6 +32,9 @@ struct ClusterSimulation {
   bool recode_unfenced = false;  // what is wide is coded anew while wider blocks may still be committed
   // In place of all phases: objects are deleted while gateways that do not collect read them slowly.
   bool only_slow_readers = false;
+  // In place of all phases but settling: three or five nodes replicate the metadata, and ClusterLiveness runs.
+  bool liveness = false;
+  bool hides_waits = false;  // workers do not report that they wait for drives
 };
 
 // The first broken promise, or nothing.

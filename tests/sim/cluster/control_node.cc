@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "common/rpc/frame.h"
-#include "metadata/remote/rpc.pb.h"
 
 namespace gabion::test {
 
@@ -40,32 +39,11 @@ class ControlNode::Line final : public rpc::Channel {
   const NodeId from_, to_;
 };
 
-class ControlNode::EmptyState final : public metadata::raft::ReplicatedState {
- public:
-  explicit EmptyState(std::uint64_t applied) : applied_(applied) {}
-  std::uint64_t applied() const override { return applied_; }
-  task<Result<std::vector<std::string>>> apply(std::uint64_t index, std::vector<std::string> commands) override {
-    applied_ = index;
-    co_return std::vector<std::string>(commands.size());
-  }
-  task<Result<std::uint64_t>> persist() override { co_return applied_; }
-  task<Result<void>> install(NodeId, std::uint64_t index, std::function<bool()>) override {
-    applied_ = index;
-    co_return Result<void>();
-  }
-
- private:
-  std::uint64_t applied_;
-};
-
 ControlNode::ControlNode(ControlWorld& shared, NodeId self)
     : shared_(shared),
       self_(self),
-      disk_(shared.world.rng()),
-      service_([this](metadata::GroupId group) -> metadata::Metadata* { return shared_.groups.at(group).get(); },
-               [this](metadata::GroupId group) { return leader_of(group); }),
-      refusal_([](metadata::GroupId) -> metadata::Metadata* { return nullptr; },
-               [this](metadata::GroupId group) { return leader_of(group); }) {
+      drive_(shared.world),
+      replicas_({self, shared.world, shared.world.executor(), *this, *this, drive_, shared.groups}) {
   metadata::RoutedMetadataOptions options;
   options.group = [this](metadata::GroupId group) -> metadata::ClusterMetadata& { return way_to(group); };
   options.clock = &shared_.world.clock();
@@ -96,13 +74,8 @@ metadata::ClusterMetadata& ControlNode::way_to(metadata::GroupId group) {
   options.clock = &shared_.world.clock();
   options.rng = &shared_.world.rng();
   way = std::make_unique<metadata::ClusterMetadata>(std::move(options));
-  way->set_members(shared_.members.at(group));
+  way->set_members(shared_.groups.at(group).voters);
   return *way;
-}
-
-NodeId ControlNode::leader_of(metadata::GroupId group) const {
-  const auto replica = replicas_.find(group);
-  return replica == replicas_.end() ? NodeId{} : replica->second->status().leader;
 }
 
 task<Result<rpc::Reply>> ControlNode::handle(Context ctx, rpc::Peer peer, rpc::Method method, std::string header, Bytes payload) {
@@ -111,67 +84,24 @@ task<Result<rpc::Reply>> ControlNode::handle(Context ctx, rpc::Peer peer, rpc::M
     co_return co_await controller_->handle(ctx, peer, method, std::move(header), std::move(payload));
   }
   metadata::Command command;
-  metadata::ReadRequest read;
-  const bool commits = method == rpc::Method::metadata_commit;
-  GABION_CHECK(commits ? command.ParseFromString(header) : read.ParseFromString(header), "nodes send valid requests");
-  const auto replica = replicas_.find(commits ? command.group() : read.group());
-  bool leads = false;
-  if (replica != replicas_.end() && commits) {
-    const auto committed = co_await replica->second->propose(ctx, header, metadata::Purpose::takes_space);
-    leads = committed.has_value();
-  } else if (replica != replicas_.end()) {
-    const auto confirmed = co_await replica->second->read_barrier(ctx);
-    leads = confirmed.has_value();
-  }
-  if (leads && command.has_set_rings()) shared_.told_of_ring.insert(command.group());
-  metadata::MetadataService& service = leads ? service_ : refusal_;
-  co_return co_await service.handle(ctx, peer, method, std::move(header), std::move(payload));
-}
-
-task<void> ControlNode::open_groups() {
-  sim::SimWorld& world = shared_.world;
-  metadata::LogOptions log;
-  log.drives.emplace_back(DriveId::random(world.rng()), &disk_, world.executor());
-  log.allow_new = true;
-  log.segment_bytes = 256 * KiB;
-  auto opened = co_await metadata::MirroredLog::open(std::move(log), world.rng());
-  log_ = std::move(opened).value();
-  metadata::raft::RaftNodeOptions options;
-  options.self = self_;
-  options.executor = world.executor();
-  options.clock = &world.clock();
-  options.rng = &world.rng();
-  options.log = log_.get();
-  options.transport = this;
-  options.metrics = &metrics_;
-  auto node = co_await metadata::raft::RaftNode::open(std::move(options));
-  raft_ = std::move(node).value();
-  for (metadata::GroupId group = 0; group < shared_.members.size(); ++group) {
-    if (std::ranges::count(shared_.members[group], self_) == 0) continue;
-    std::vector<metadata::raft::Member> founders;
-    for (const NodeId member : shared_.members[group]) founders.push_back({member});
-    if (group != metadata::kRootGroup) {
-      const auto founded = co_await raft_->found(group, std::exchange(founders, {}));
-      GABION_CHECK(founded.has_value(), "a group is founded");
-    }
-    states_.push_back(std::make_unique<EmptyState>(group == metadata::kRootGroup ? 0 : metadata::raft::kBaseIndex));
-    const auto replica = co_await raft_->open_group(group, *states_.back(), std::move(founders));
-    replicas_[group] = replica.value();
-  }
+  const bool sets_rings = method == rpc::Method::metadata_commit && command.ParseFromString(header) && command.has_set_rings();
+  auto reply = co_await replicas_.handle(ctx, peer, method, std::move(header), std::move(payload));
+  if (sets_rings && reply && reply->header.empty()) shared_.told_of_ring.insert(command.group());
+  co_return reply;
 }
 
 task<void> ControlNode::start() {
   sim::SimWorld& world = shared_.world;
-  if (metadata::cluster::find_node(shared_.state, self_)->metadata()) co_await open_groups();
+  if (metadata::cluster::find_node(shared_.state, self_)->metadata()) co_await replicas_.open();
   const auto receive = [this](NodeId from, metadata::GroupId group, std::string message) {
-    raft_->receive(from, group, std::move(message));
+    replicas_.receive(from, group, std::move(message));
   };
   shared_.network.attach(self_, world.executor(), receive, this);
-  if (replicas_.contains(metadata::kRootGroup)) {
+  if (replicas_.find(metadata::kRootGroup) != nullptr) {
     metadata::cluster::ControllerOptions options;
     options.self = self_;
     options.metadata = routed_.get();
-    options.leader = [this] { return leader_of(metadata::kRootGroup); };
+    options.leader = [this] { return replicas_.status(metadata::kRootGroup).leader; };
     options.clock = &world.clock();
     options.rng = &world.rng();
     controller_ = std::make_unique<metadata::cluster::Controller>(std::move(options));
@@ -213,16 +143,15 @@ task<metadata::cluster::Heartbeat> ControlNode::report() {
     report.set_file_system(2049);
     report.set_device("sda");
   }
-  for (const auto& [group, replica] : replicas_) {
-    const metadata::raft::GroupStatus status = replica->status();
+  for (const metadata::raft::GroupStatus& status : replicas_.statuses()) {
     if (!status.leads) continue;
     metadata::cluster::GroupReport& report = *heartbeat.add_groups();
-    report.set_group(group);
+    report.set_group(status.group);
     report.set_term(status.term);
     report.set_last_index(status.last_index);
     report.set_committed(status.committed);
     report.set_applied(status.applied);
-    report.set_quiet_since(shared_.groups[group]->quiet_since());
+    report.set_quiet_since(shared_.states[status.group]->quiet_since());
     report.set_no_repairs(true);
     for (const metadata::raft::Member& member : status.members) {
       auto& listed = *report.add_members();
@@ -277,9 +206,8 @@ task<void> ControlNode::stop_following() {
 
 task<void> ControlNode::stop() {
   shared_.network.disconnect(self_);
-  if (raft_) co_await raft_->stop();
+  co_await replicas_.stop();
   co_await shared_.network.drained(self_);
-  if (log_) co_await log_->close();
 }
 
 }  // namespace gabion::test

@@ -1,6 +1,5 @@
 // One node of a simulated cluster without data, which shows what the control traffic costs. Raft, heartbeats, routing, and the
-// following of keys, accounts, quotas and expiry are the server's code. The state of each group exists once, in memory, and is
-// used only after its Raft group has confirmed the read or committed the command.
+// following of keys, accounts, quotas and expiry are the server's code.
 #pragma once
 
 #include <cstdint>
@@ -16,10 +15,8 @@
 #include "gateway/upkeep/expirer.h"
 #include "metadata/cluster/agent.h"
 #include "metadata/cluster/controller.h"
-#include "metadata/raft/node.h"
-#include "metadata/remote/metadata_service.h"
 #include "metadata/remote/routed_metadata.h"
-#include "tests/support/fakes/memory_metadata.h"
+#include "tests/sim/cluster/replicas.h"
 #include "tests/support/sim/sim_network.h"
 
 namespace gabion::test {
@@ -38,8 +35,8 @@ struct ControlWorld {
   SecretKey master_key = SecretKey::random(world.rng());
   bool hints = true;
   metadata::ClusterState state;
-  std::vector<std::unique_ptr<MemoryMetadata>> groups;  // by number, as the next
-  std::vector<std::vector<NodeId>> members;
+  std::vector<std::unique_ptr<MemoryMetadata>> states;  // by the number of the group, as the next
+  std::vector<SharedGroup> groups;
   std::set<metadata::GroupId> told_of_ring;
   std::map<std::string, Traffic> by_kind;
   std::map<NodeId, Traffic> by_node;  // sent and received
@@ -62,27 +59,19 @@ class ControlNode final : rpc::Handler, rpc::Peers, metadata::raft::Transport {
 
  private:
   class Line;
-  class EmptyState;
 
   task<Result<rpc::Reply>> handle(Context ctx, rpc::Peer peer, rpc::Method method, std::string header, Bytes payload) override;
   rpc::Channel* find(NodeId node) override;
   void send(NodeId to, metadata::GroupId group, std::string message) override;
-  task<void> open_groups();
   metadata::ClusterMetadata& way_to(metadata::GroupId group);
-  NodeId leader_of(metadata::GroupId group) const;
   task<metadata::cluster::Heartbeat> report();
   task<void> follow(metadata::Metadata::VersionedClusterState current);
 
   ControlWorld& shared_;
   const NodeId self_;
-  sim::SimDisk disk_;
-  metadata::GroupMetrics metrics_;
+  ReplicaDrive drive_;
+  Replicas replicas_;
   std::map<NodeId, std::unique_ptr<Line>> lines_;
-  std::vector<std::unique_ptr<EmptyState>> states_;
-  std::unique_ptr<metadata::MirroredLog> log_;
-  std::unique_ptr<metadata::raft::RaftNode> raft_;
-  std::map<metadata::GroupId, metadata::raft::RaftGroup*> replicas_;
-  metadata::MetadataService service_, refusal_;
   std::map<metadata::GroupId, std::unique_ptr<metadata::ClusterMetadata>> ways_;
   std::unique_ptr<metadata::RoutedMetadata> routed_;
   std::unique_ptr<metadata::cluster::Controller> controller_;

@@ -102,7 +102,7 @@ class ControlCluster {
 
   void make_groups() {
     Clock& clock = shared.world.clock();
-    MemoryMetadata& root = *shared.groups.emplace_back(std::make_unique<MemoryMetadata>(clock));
+    MemoryMetadata& root = *shared.states.emplace_back(std::make_unique<MemoryMetadata>(clock));
     metadata::Command command;
     command.mutable_raise_level()->set_level(metadata::kNewestLevel);
     root.apply(command);
@@ -116,6 +116,7 @@ class ControlCluster {
       buckets_.push_back(root.apply(command).bucket().id());
     }
     for (std::uint32_t group = 0; group < shape_.groups; ++group) add_range(group);
+    for (std::uint32_t group = 0; group < shape_.groups; ++group) shared.groups[group].state = shared.states[group].get();
     *command.mutable_set_cluster_state()->mutable_state() = shared.state;
     REQUIRE(root.apply(command).outcome() == metadata::APPLIED);
   }
@@ -123,23 +124,23 @@ class ControlCluster {
   void add_range(std::uint32_t group) {
     metadata::RangeInfo& range = *shared.state.add_ranges();
     range.set_group(group);
-    auto& members = shared.members.emplace_back();
+    auto& members = shared.groups.emplace_back().voters;
     for (std::uint32_t i = 0; i < 3; ++i) members.push_back(NodeId{(3 * group + i) % shape_.metadata_nodes + 1});
     std::ranges::sort(members);
     for (const NodeId member : members) range.add_members(static_cast<std::uint32_t>(member));
     if (group == metadata::kRootGroup) return;
     range.set_start(metadata::cluster::boundary_at(buckets_[group], {}));
     range.set_parent(group - 1);
-    MemoryMetadata& parent = *shared.groups.back();
+    MemoryMetadata& parent = *shared.states.back();
     parent.on_split = [this](const metadata::SplitRange&, std::shared_ptr<metadata::MemoryImage> image) {
-      shared.groups.push_back(std::make_unique<MemoryMetadata>(shared.world.clock(), std::move(image)));
+      shared.states.push_back(std::make_unique<MemoryMetadata>(shared.world.clock(), std::move(image)));
     };
     metadata::Command command;
     command.mutable_split_range()->set_at(range.start());
     command.mutable_split_range()->set_child(group);
     REQUIRE(parent.apply(command).outcome() == metadata::APPLIED);
     command.mutable_trim_range()->set_limit(1000);
-    for (MemoryMetadata* const half : {&parent, shared.groups.back().get()}) {
+    for (MemoryMetadata* const half : {&parent, shared.states.back().get()}) {
       while (half->apply(command).more()) {
       }
     }
