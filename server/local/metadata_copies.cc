@@ -5,6 +5,7 @@
 #include "chunkserver/identity.h"
 #include "common/log.h"
 #include "metadata/cluster/layout.h"
+#include "metadata/cluster/members.h"
 #include "server/keys/audit_key.h"
 #include "server/keys/kept_text.h"
 
@@ -135,6 +136,8 @@ LocalDrive* MetadataCopies::plan_metadata_copies() {
         {drive->id(), is_well, drive->open.identity.metadata, drive->available_bytes, drive->open.location.device});
   }
   facts.voters = std::ranges::count(status.group.members, metadata::raft::MemberRole::voter, &metadata::raft::Member::role);
+  // A node that is no member of group 0 gets only the replicas that are moved to it, and those groups have all their voters.
+  if (status.group.members.empty() && node_.state().nodes_size() > 1) facts.voters = metadata::cluster::kVotersWanted;
   facts.log_replicas = status.log.size();
   facts.room = metadata::cluster::room_for_metadata_copy(largest_copy(node_.drives));
   CopyPlan plan = plan_copies(node_.state(), node_.self, facts);
