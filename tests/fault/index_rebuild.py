@@ -97,4 +97,5 @@ def main(directory):
         case(directory / case.__name__, sickness)
 
 
-run_test(main)
+if __name__ == "__main__":
+    run_test(main)
