@@ -241,7 +241,9 @@ TEST_CASE("a plan shows the present as status does, also while a node is down") 
   }
   rig.reports[5].up = false;
   rig.reports[5].drives.clear();
-  const serve::Plan plan = rig.plan({.kind = ChangeKind::rebalance}).value();
+  Change change;
+  change.kind = ChangeKind::rebalance;
+  const serve::Plan plan = rig.plan(change).value();
   const serve::ClusterView seen = rig.view();
   CHECK(serve::redundancy_text(seen, serve::redundancy_of(seen)) == "every object survives 1 node or 1 drive");
   CHECK(plan.before.survives == "1 node or 1 drive");
