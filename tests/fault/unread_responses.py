@@ -1,4 +1,4 @@
-"""Responses count against the memory budget in every API. Each route that lists or searches holds memory while its client does not
+"""Responses count against the memory budget in all APIs. Each route that lists or searches holds memory while its client does not
 read. Beside 1,000 unread responses of the largest size, a node with a hard limit of 1 GiB stays up, refuses the rest, and serves
 everybody else. Clients that read are all served, and a change is refused only before it takes effect."""
 
@@ -24,7 +24,7 @@ from link_visitor import new_link
 from load import KIB, MIB
 from nextcloud_api import SPACES, App, Upload, propfind_body
 from outcome import check, check_equal, run_test, say, wait_until
-from s3 import S3, sign
+from s3 import S3, sign, xml_text
 from server import ROOT, Server, binary
 from sources import CHECKOUT
 from tenancy import Admin
@@ -43,7 +43,8 @@ SELECTED = "<d:prop><d:getetag/><oc:id/><d:displayname/></d:prop>"
 SEARCH = (f"<d:searchrequest {XMLNS}><d:basicsearch><d:select>{SELECTED}</d:select><d:from><d:scope><d:href>/files/ann</d:href>"
           "<d:depth>infinity</d:depth></d:scope></d:from><d:where><d:like><d:prop><d:displayname/></d:prop>"
           "<d:literal>%file%</d:literal></d:like></d:where></d:basicsearch></d:searchrequest>").encode()
-FAVORITES = f"<oc:filter-files {XMLNS}>{SELECTED}<oc:filter-rules><oc:favorite>1</oc:favorite></oc:filter-rules></oc:filter-files>"
+FAVORITES = (f"<oc:filter-files {XMLNS}>{SELECTED}<oc:filter-rules><oc:favorite>1</oc:favorite></oc:filter-rules>"
+             "</oc:filter-files>")
 # Each is named again for every file.
 UNKNOWN_PROPERTIES = [f"oc:{'p' * 230}{number}" for number in range(250)]
 ROLE_POLICY = {"Version": "2012-10-17", "Statement": {"Effect": "Allow", "Action": "s3:GetObject",
@@ -51,7 +52,7 @@ ROLE_POLICY = {"Version": "2012-10-17", "Statement": {"Effect": "Allow", "Action
 TRUST = {"Version": "2012-10-17", "Statement": {"Effect": "Allow", "Action": "sts:AssumeRole",
                                                 "Principal": {"AWS": "arn:aws:iam::loud:root"}}}
 
-# Where each API declares its routes, and the pattern of those that list or search. A new one fails the walk until it has a request.
+# Where each API declares its routes, and the pattern of those that list or search. A new one without a request fails the walk.
 LISTS = r"(?:List(?!en)|Search|Find)\w*"
 DECLARATIONS = {
     "S3": ("gateway/s3/routes.cc", rf'{{"({LISTS})",'),
@@ -148,7 +149,7 @@ class Scene:
         in_parallel(api.s3, lambda own, number: own.put("big", "edited", b"%d" % number))
         in_parallel(api.s3, lambda own, number: own.create_bucket(f"{'b' * 59}{number:03}"))
         in_parallel(api.s3, lambda own, number: own.request("POST", f"/big/{'u' * 250}", [("uploads", "")]))
-        self.upload = re.search("<UploadId>(.*)</UploadId>", api.s3.request("POST", "/big/parts", [("uploads", "")]).body.decode())[1]
+        self.upload = xml_text(api.s3.request("POST", "/big/parts", [("uploads", "")]).body, "UploadId")
         for first in (1, SOME + 1):
             in_parallel(api.s3, lambda own, number, first=first: own.request(
                 "PUT", "/big/parts", [("partNumber", str(first + number)), ("uploadId", self.upload)], body=b"x"))
@@ -237,7 +238,8 @@ class Scene:
                           ("ListLinks", ocs("apps/files_sharing/api/v1/shares")),
                           ("FindPeople", ocs("apps/files_sharing/api/v1/sharees?search=a"))],
             "disk": [*((f"List{route.title()}", disk.call("GET", route))
-                       for route in ("nodes", "activity", "trash", "favorites", "links", "members", "moves", "locks", "approvals")),
+                       for route in ("nodes", "activity", "trash", "favorites", "links", "members", "moves", "locks",
+                                     "approvals")),
                      *((f"List{route.title()}", disk.api.call("GET", route)) for route in ("disks", "devices")),
                      ("ListChildren", disk.call("GET", "children", path=FOLDER)),
                      ("ListChanges", disk.call("GET", "changes", cursor=self.cursor)),
@@ -367,7 +369,7 @@ def changes_keep_their_word(scene):
     report = json.loads(succeeds(fetch(scene.swift("?bulk-delete", "POST", f"{bucket}/bulk\n".encode() + invalid_names))).body)
     check_equal((report["Number Deleted"], client.head(bucket, "bulk").status), (1, 404), "a bulk deletion with many failures")
     response = scene.disk.call("POST", "operations", {"operations": [put_operation(b"", path=f"new{n}") for n in range(1000)]})
-    check_equal(len(scene.disk.s3.list("big", "new0")), int(response.ok), f"the files after a batch with status {response.status}")
+    check_equal(len(scene.disk.s3.list("big", "new0")), int(response.ok), f"the files of a batch with status {response.status}")
     close_all(scene.server, connections)
 
 
