@@ -24,7 +24,7 @@ std::vector<std::string> full_domains(const Ring& ring, Height rule, Spread spre
   for (std::size_t drive = 0; drive < ring.drives().size(); ++drive) {
     if (ring.drives()[drive].weight <= 0) continue;
     Domain& domain = domains[name_of_domain(ring.drives()[drive], rule)];
-    domain.is_full &= spaces[drive] == DriveSpace::full;
+    domain.is_full &= spaces[drive] != DriveSpace::free;
     domain.is_down &= spaces[drive] == DriveSpace::down;
   }
   std::vector<std::string> full;

@@ -11,9 +11,9 @@ namespace gabion::ring {
 
 enum class DriveSpace { free, full, down };
 
-// The names of the domains of that height whose drives are all full, if the other domains are too few for a block to survive the
-// loss of one: "zone-a/rack-7", or "n3" for a node. A drive that is down may have room, and while a whole domain is down, no
-// block meets the rule anyway, so neither makes a domain count. `spaces` is indexed like Ring::drives().
+// The names of the domains of that height whose working drives are all full, if the other domains are too few for a block to
+// survive the loss of one: "zone-a/rack-7", or "n3" for a node. None while a whole domain is down, as no block meets the rule
+// then anyway. `spaces` is indexed like Ring::drives().
 std::vector<std::string> full_domains(const Ring& ring, Height rule, Spread spread, std::span<const DriveSpace> spaces);
 
 }  // namespace gabion::ring

@@ -83,17 +83,18 @@ TEST_CASE("while a zone has a drive with room, writes continue and survive any z
   for (const metadata::ManifestId id : w.ids) CHECK((w.read(id).value() == w.content));
 }
 
+TEST_CASE("a zone whose other drives are down is full") {
+  ZonedWorld w;
+  w.fill(8, 9);
+  w.stop(10, 11);
+  CHECK(w.accepted() == 0);
+}
+
 TEST_CASE("a full zone rejects no write that misses the rule for another reason") {
   SECTION("another zone is down") {
     ZonedWorld w;
     w.fill(8, 11);
     w.stop(4, 7);
-    CHECK(w.accepted() == 20);
-  }
-  SECTION("its other drives are down") {
-    ZonedWorld w;
-    w.fill(8, 9);
-    w.stop(10, 11);
     CHECK(w.accepted() == 20);
   }
   SECTION("the code never survives a zone") {
