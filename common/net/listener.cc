@@ -18,6 +18,8 @@ namespace {
 using boost::asio::ip::tcp;
 
 constexpr int kBacklog = 4096;
+// Or the kernel would take megabytes for each client that does not read, outside every budget but within a container's limit.
+constexpr int kUnsentBytesMax = 256 * 1024;
 constexpr Duration kStarvedPause = std::chrono::milliseconds(100);
 
 using ReusePort = boost::asio::detail::socket_option::boolean<SOL_SOCKET, SO_REUSEPORT>;
@@ -154,6 +156,7 @@ task<Result<SocketHandle>> Listener::accept() {
       starved_ = false;
       const int on = 1;
       ::setsockopt(descriptor, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+      ::setsockopt(descriptor, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &kUnsentBytesMax, sizeof kUnsentBytesMax);
       co_return SocketHandle(descriptor, peer_text(from));
     }
     if (errno == EAGAIN) {

@@ -14,6 +14,7 @@ import socket
 import time
 import urllib.parse
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import swift_api
 from console_api import Console
@@ -110,6 +111,12 @@ def status_of(connection):
 
 def budget_used(server):
     return server.metrics()["gabion_data_memory_used_bytes"]
+
+
+def largest_send_queue(port):
+    """In bytes, of the kernel's sockets on that local port."""
+    rows = [line.split() for line in Path("/proc/net/tcp").read_text().splitlines()[1:]]
+    return max(int(row[4].partition(":")[0], 16) for row in rows if row[1].endswith(f":{port:04X}"))
 
 
 def close_all(server, connections):
@@ -328,6 +335,7 @@ def flood(scene, quiet, name, request, meanwhile=lambda: None):
     # Nextcloud's apps get 429 in place of 503. The admin port takes fewer connections.
     refusals = {429, 503, CLOSED} if request.port == server.admin_port else {429, 503}
     check(statuses.keys() & refusals and statuses.keys() - refusals in ({200}, {207}), f"the statuses of {name}: {statuses}")
+    check(largest_send_queue(request.port) < MIB // 2, f"the kernel holds whole responses to {name}")
     check(serves_others() and server.cluster_status(), f"the operator gets no status beside {name}")
     succeeds(quiet.put("quiet", "0", bytes(5 * MIB)))
     check_equal(len(scene.disk.s3.list("big", "edited")), 1, "a small listing of the same tenant")
