@@ -28,7 +28,8 @@ constexpr Duration kSharedGraceMin = metadata::kLoanAge / 2;
 constexpr Duration kGraceWhenFull = std::chrono::seconds(10);
 // While a drive is down, entries that were tried before cannot be finished, and are tried again only this often.
 constexpr Duration kBlockedRetry = std::chrono::minutes(30);
-// Instead of that, if some were confirmed and then not erased from the drives that are up.
+// Instead of that, if some were confirmed and then not erased from the drives that are up. A long queue waits for
+// ten times its pass.
 constexpr Duration kHeldRetry = std::chrono::minutes(1);
 
 struct QueueEntry : GcCandidate {
@@ -106,11 +107,14 @@ task<Result<std::uint64_t>> Collector::collect_groups(Context ctx) {
     pass.groups = own_groups();
     const auto view = core_.deps.placement.view();
     const bool lacks_drives = options_.tier == 0 && view->up_count() < view->drives.size();
-    pass.skip_tried = lacks_drives && core_.deps.clock.now() < retry_blocked_at_;
+    const TimePoint began = core_.deps.clock.now();
+    pass.skip_tried = lacks_drives && began < retry_blocked_at_;
     const auto passed = co_await run_pass(ctx, pass);
     const TimePoint now = core_.deps.clock.now();
     if (!pass.skip_tried) retry_blocked_at_ = lacks_drives && passed ? now + kBlockedRetry : now;
-    if (!passed || pass.has_held || !failures_.first()) retry_blocked_at_ = std::min(retry_blocked_at_, now + kHeldRetry);
+    if (!passed || pass.has_held || !failures_.first()) {
+      retry_blocked_at_ = std::min(retry_blocked_at_, now + std::max(kHeldRetry, 10 * (now - began)));
+    }
     CO_CHECK(passed);
     erased += pass.erased;
     if (!pass.has_released || !pass.waits_for_older) break;
