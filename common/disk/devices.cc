@@ -104,8 +104,9 @@ DeviceLocation locate_directory(const std::string& path) {
   std::getline(boot_id, location.machine);
   location.file_system = status.st_dev;
   Volume volume{.device_number = status.st_dev};
-  if (is_on_btrfs(path)) volume.btrfs_uuid = btrfs_uuid_of(path);
-  if (const MountedPath mount = find_mount(path); mount.type == "zfs") volume.zfs_pool = split(mount.origin, '/').front();
+  const MountedPath mount = find_mount(path);
+  if (mount.type == "btrfs") volume.btrfs_uuid = btrfs_uuid_of(path);
+  if (mount.type == "zfs") volume.zfs_pool = split(mount.origin, '/').front();
   location.device = trace_devices(volume);
   if (const std::string type = temporary_file_system(path); !type.empty()) location.device.insert(0, type + "-");
   return location;

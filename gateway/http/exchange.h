@@ -86,7 +86,7 @@ class Exchange {
 
   // Sends status, headers and the whole body. For HEAD, 204 and 304 the body is not sent (Content-Length
   // still tells its size for HEAD). Exactly one of respond(), begin() or begin_chunked() is called once.
-  // The body counts against the memory budget until it is sent. If it does not fit, the client gets 503 SlowDown instead.
+  // The body counts against the memory budget until it is sent. If it does not fit, a read gets 503 SlowDown instead.
   virtual task<Result<void>> respond(int status, std::string body) = 0;
   // Sends status and headers for a body of exactly `content_length` bytes that write() calls then deliver.
   virtual task<Result<void>> begin(int status, std::uint64_t content_length) = 0;

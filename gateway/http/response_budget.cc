@@ -142,7 +142,7 @@ task<Result<void>> ResponseBudget::take(ResponseAccount& account, std::size_t by
     co_await waiter.event->wait();
   }
   refused_.add();
-  co_return Error(Errc::exhausted, "the memory for responses is used up; try again later");
+  co_return Error(Errc::exhausted, kNoResponseMemory);
 }
 
 void ResponseBudget::give_back(ResponseAccount& account, std::size_t bytes) {

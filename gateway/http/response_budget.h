@@ -39,7 +39,7 @@ struct ResponseAccount::Party {
 
 class ResponseBudget {
  public:
-  // A tenant's requests stop waiting when its clients hold the memory, and none has finished reading for this long.
+  // A tenant's requests stop waiting when its clients hold the memory, and none has read anything for this long.
   static constexpr Duration kStallTime = std::chrono::seconds(2);
 
   // The node's memory budget.

@@ -16,11 +16,12 @@ class ResponseBudget;
 
 // A part up to this size belongs to the connection's own memory. It takes no lock, and is never refused.
 inline constexpr std::size_t kUncountedResponseBytes = 32 * KiB;
+inline constexpr const char* kNoResponseMemory = "The server has no memory for this response now. Try again later.";
 
 enum class ResponseUse {
   estimate,  // of a page that has not been read yet
   page,      // it can be dropped, and read again when there is room
-  built,     // refusing it loses the work
+  built,     // refusing it loses the work; only what exceeds the request's other holds is counted
 };
 
 class ResponseAccount {
@@ -38,7 +39,7 @@ class ResponseAccount {
     tenant_ = name;
   }
   void set_operator() { sender_ = Sender::cluster_operator; }
-  // From now on, the client decides how long the memory is held.
+  // Before each write. From the first one on, the client decides how long the memory is held.
   void begin_sending();
 
  private:

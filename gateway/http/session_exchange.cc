@@ -20,7 +20,6 @@ constexpr std::size_t kUsualHeaders = 24;
 constexpr std::uint64_t kUsualBytesPerSecond = 1 * MiB;
 constexpr std::size_t kUsualText = 2 * KiB;
 constexpr std::string_view kNeeded = "the connection was evicted at the connection limit";
-constexpr std::string_view kNoResponseMemory = "The server has no memory for this response now. Try again later.";
 constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 
 void append_clean(std::string& out, std::string_view text, char replacement) {

@@ -17,7 +17,7 @@ constexpr std::size_t kParsedMessageBytes = 768;
 constexpr std::size_t kEntryTextBytes = 400;  // without its names
 constexpr std::size_t kEscapedCharBytes = 6;  // "&quot;"
 
-Failure no_response_memory() { return {s3::kSlowDown, "The server has no memory for this response now. Try again later."}; }
+Failure no_response_memory() { return {s3::kSlowDown, http::kNoResponseMemory}; }
 
 template <std::derived_from<metadata::ListedObject> Listed>
 std::size_t entry_bytes(const Listed& object) {

@@ -248,9 +248,10 @@ void LocalDrives::give_up_hanging() {
   constexpr Duration kSlowestSync = std::chrono::seconds(5);
   const Duration patience = std::chrono::seconds(config_.drive_timeout_seconds);
   for (const auto& drive : drives_) {
-    if (!drive->calls.overdue(patience + kSyncsInCall * std::min(drive->probe_time, kSlowestSync))) continue;
+    const Duration limit = patience + kSyncsInCall * std::min(drive->probe_time, kSlowestSync);
+    if (!drive->calls.overdue(limit)) continue;
     drive->files.set_down(true);
-    drive->calls.give_up(Error(Errc::unavailable, fmt::format("no response for {} s", config_.drive_timeout_seconds)));
+    drive->calls.give_up(Error(Errc::unavailable, fmt::format("no response for {} s", limit / std::chrono::seconds(1))));
   }
 }
 

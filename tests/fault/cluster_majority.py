@@ -1,5 +1,5 @@
 """A majority of the metadata nodes serves: while one of them fetches a snapshot, with slow syncs, and with little processor time.
-The arguments select cases."""
+The argument selects a case."""
 
 import signal
 import sys
@@ -10,7 +10,7 @@ from health import wait_settled
 from ledger import Ledger
 from load import KIB, check_sweep, perform, put_all
 from operator_cli import admin, admin_json, problems, wait_code_gone, wait_status
-from outcome import run_test, say, wait_until
+from outcome import run_test, wait_until
 from sickness import Sickness
 from trio import start_trio
 
@@ -96,10 +96,7 @@ def starved(directory):
 
 
 def main(directory):
-    for case in (snapshot, slow_syncs, starved):
-        if case.__name__ in sys.argv[1:]:
-            say(case.__name__)
-            case(directory)
+    {case.__name__: case for case in (snapshot, slow_syncs, starved)}[sys.argv[1]](directory)
 
 
 run_test(main)

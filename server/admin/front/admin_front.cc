@@ -88,7 +88,7 @@ task<AdminAnswer> counted_read(gateway::http::ResponseHold& hold, task<AdminAnsw
   AdminAnswer answer = co_await std::move(reading);
   hold.release();  // the estimate may have been granted on trial
   if (hold.resize(answer.body.size())) co_return answer;
-  co_return admin_error(Error(Errc::exhausted, "the memory for responses is used up; try again later"));
+  co_return admin_error(Error(Errc::exhausted, gateway::http::kNoResponseMemory));
 }
 
 // Without its last chunk, a client sees that the response is incomplete.

@@ -89,7 +89,7 @@ std::string room_limit(const ClusterView& view, erasure::Profile code) {
   const std::uint64_t unused = sum_of_space(room.left);
   if (unused <= std::max(sum_of_space(free) / 10, kUnusedSpaceIgnored)) return {};
   return fmt::format(
-      "limited by {}: each block needs {} drives, so {} on the others cannot be used with full protection. Larger "
+      "limited by {}: each block needs {} drives, so {} on the others cannot be used safely. Larger "
       "drives in their place would help, or more drives in their nodes{}",
       limiting_drives(view, free, room), code.total(), format_size(unused), better_code(view.stored, code, free, room.bytes));
 }
