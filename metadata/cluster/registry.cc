@@ -12,6 +12,9 @@ namespace {
 // Heartbeats arrive one by one, so a part of the reports may suggest another fault than all of them.
 constexpr Duration kFaultConfirmation = std::chrono::seconds(2);
 constexpr int kRelaysMin = 3;
+// If a node or the leader is short of processor time, the node's calls to the leader time out one after the other, and each
+// timeout fires late. So the node may be silent for this many times as long.
+constexpr int kStarvedSilenceFactor = 3;
 // A node that has been silent for this long may lose its reads of deleted objects. A zone can be off for days.
 constexpr Duration kSilentReadersWait = std::chrono::seconds(30);
 
@@ -321,10 +324,17 @@ std::vector<DriveId> Registry::returned_drives() const {
 NodeStatus Registry::status_of(NodeId node) const {
   NodeStatus status;
   status.node = node;
-  status.up = up(node) && !is_blamed(node);
   status.silent_for = silence(node);
-  if (!up(node)) status.down_for = status.silent_for;
-  if (const auto heard = heard_.find(node); heard != heard_.end()) status.last = heard->second.last;
+  const auto delays_heartbeats = [node](const auto& each) {
+    return each.second.last.lag_ms() != 0 && (each.first == node || root_group_in(each.second.last) != nullptr);
+  };
+  const bool is_slow = !up(node) && std::ranges::any_of(heard_, delays_heartbeats);
+  const Duration silence_max = is_slow ? kStarvedSilenceFactor * down_after_ : down_after_;
+  if (!up(node) && (!is_slow || status.silent_for >= silence_max)) status.down_for = status.silent_for;
+  if (const auto heard = heard_.find(node); heard != heard_.end()) {
+    status.last = heard->second.last;
+    status.up = clock_.now() - heard->second.at < silence_max && !is_blamed(node);
+  }
   status.drives.insert(known_.at(node).drives.begin(), known_.at(node).drives.end());
   status.is_doubted = doubted_.contains(node);
   const Fault* const confirmed = confirmed_fault(node);

@@ -11,6 +11,8 @@ using metadata::cluster::Controller;
 using metadata::cluster::ControllerOptions;
 using std::chrono::seconds;
 
+constexpr Duration kStarvedLag = std::chrono::milliseconds(100);  // as in ClusterDuties
+
 ClusterNode::ClusterNode(ClusterShared& shared, NodeId self)
     : shared_(shared),
       self_(self),
@@ -299,6 +301,7 @@ task<metadata::cluster::Heartbeat> ClusterNode::report() {
   if (links_) *heartbeat.mutable_links() = links_->report();
   for (const metadata::raft::GroupStatus& status : replicas()) {
     if (status.leads) *heartbeat.add_groups() = metadata::cluster::report_of(status);
+    if (status.lag >= kStarvedLag) heartbeat.set_lag_ms(static_cast<std::uint32_t>(status.lag / std::chrono::milliseconds(1)));
   }
   co_return heartbeat;
 }

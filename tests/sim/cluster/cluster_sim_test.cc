@@ -53,6 +53,13 @@ TEST_CASE("a majority serves, and every job ends or says what it waits for, what
   }
 }
 
+TEST_CASE("a rebuild keeps its workers while they are short of processor time") {
+  log::set_level(log::Level::off);
+  for (const std::uint64_t seed : {79u, 127u}) {
+    CHECK(run_cluster_simulation({.seed = seed, .liveness = true}).value_or("nothing") == "nothing");
+  }
+}
+
 TEST_CASE("a job that waits without saying so is caught") {
   CHECK(catch_with_seeds({.liveness = true, .hides_waits = true}).find("claims to wait for \"\"") != std::string::npos);
 }

@@ -209,4 +209,28 @@ TEST_CASE("links: a node that counts as down holds up no rebalance with the old 
   CHECK(reply.writers_ring() == 8);
 }
 
+TEST_CASE("a node may be silent for longer only if it or the leader is short of processor time") {
+  for (const std::uint32_t starved : {1u, 2u, 3u}) {
+    CAPTURE(starved);
+    sim::SimWorld world(1);
+    Registry registry(world.clock(), world.rng(), seconds(5));
+    ClusterState state;
+    for (std::uint32_t node = 1; node <= 3; ++node) state.add_nodes()->set_id(node);
+    registry.set_state(state, 1);
+    for (std::uint32_t node = 1; node <= 3; ++node) {
+      Heartbeat heartbeat;
+      if (node == 1) heartbeat.add_groups()->set_group(kRootGroup);
+      if (node == starved) heartbeat.set_lag_ms(400);
+      registry.receive(NodeId{node}, std::move(heartbeat));
+    }
+    const Duration limit = seconds(starved == 3 ? 5 : 15);
+    world.run(world.clock().sleep(limit - seconds(1)));
+    CHECK(registry.nodes()[1].up);
+    CHECK(registry.nodes()[1].down_for == Duration::zero());
+    world.run(world.clock().sleep(seconds(1)));
+    CHECK_FALSE(registry.nodes()[1].up);
+    CHECK(registry.nodes()[1].down_for == limit);
+  }
+}
+
 }  // namespace gabion::metadata::cluster::test
