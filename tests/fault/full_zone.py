@@ -9,7 +9,7 @@ import subprocess
 from disk_api import DiskApi
 from health import codes, wait_settled
 from nextcloud_api import App
-from operator_cli import admin, joiner, problems, wait_code, wait_status
+from operator_cli import admin, admin_json, joiner, problems, wait_code, wait_status
 from outcome import can_mount, check, check_equal, run_test, say, wait_until
 from protocols import PROTOCOLS
 from server import ROOT, Server, free_port
@@ -74,6 +74,8 @@ def follow_advice(first):
     problem = next(problem for problem in status["problems"] if problem["code"] == "DOMAIN_FULL")
     check(problem["message"].startswith("zone-c is full") and room(status) < 2 * len(DATA), f"health: {status}")
     check("goes to other drives" not in problems(status)["DRIVE_FULL"], f"health: {status}")
+    warnings = admin_json(first, "ring", "rebalance", "--dry-run")["warnings"]
+    check(any("drives are full" in warning for warning in warnings), f"a plan warns of: {warnings}")
     # Each zone is one node, so the rule `node` would not help.
     check(problem["action"].endswith("gabion admin cluster survive drive"), f"the advice is: {problem['action']}")
     admin(first, *problem["action"].partition("gabion admin ")[2].split(), "--yes")

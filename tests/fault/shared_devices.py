@@ -9,7 +9,7 @@ from blocklog import need_loop_devices
 from file_systems import mount_command, mounted
 from health import wait_settled
 from load import KIB, MIB, check_sweep
-from operator_cli import admin
+from operator_cli import admin, admin_json
 from outcome import check, check_equal, need, run_test
 from scenario import filled
 
@@ -37,6 +37,8 @@ def check_one_device(directory, pool):
 def lose_device(server, lost):
     line = wait_settled(server)["redundancy"]["summary"]
     check(line.startswith("every object survives 1 device,"), f"the safety line is: {line}")
+    now = admin_json(server, "ring", "rebalance", "--dry-run")["before"]["survives"]
+    check(now.endswith("but only 1 device"), f"a plan says of the present: {now}")
     server.stop()
     for drive in server.drives:
         if drive.parent == lost:

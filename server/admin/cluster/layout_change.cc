@@ -383,11 +383,13 @@ Result<void> check_shares(const ClusterState& before, const ClusterState& after,
 }
 
 // Until its node reports it, a new drive has the size that its weight stands for. On a shared file system, it adds none.
-void add_capacity(const metadata::DriveInfo& fresh, PlanFacts& facts) {
+void add_capacity(const ClusterState& state, const metadata::DriveInfo& fresh, PlanFacts& facts) {
   const DriveId id = DriveId::from_raw(fresh.id()).value_or(DriveId{});
   std::erase_if(facts.capacities, [&](const auto& known) { return known.first == id; });
   const auto size = static_cast<std::uint64_t>(fresh.weight() * static_cast<double>(GiB));
   const auto is_shared = [&](const auto& known) {
+    const metadata::DriveInfo* const drive = cluster::find_drive(state, known.first);
+    if (drive == nullptr || drive->node() != fresh.node()) return false;
     const auto whole = facts.facts.sizes.find(known.first);
     return whole != facts.facts.sizes.end() && whole->second == size && known.second < size;
   };
@@ -442,7 +444,7 @@ std::uint64_t PlanFacts::capacity_of(const ClusterState& state) const {
 
 Result<PlannedChange> plan_change(const ClusterState& state, const Change& change, std::optional<metadata::DriveInfo> fresh,
                                   PlanFacts facts) {
-  if (fresh) add_capacity(*fresh, facts);
+  if (fresh) add_capacity(state, *fresh, facts);
   TRY(cluster::Change next, changed(state, change, std::move(fresh), facts));
   PlannedChange out;
   Plan& plan = out.plan;
@@ -461,6 +463,9 @@ Result<PlannedChange> plan_change(const ClusterState& state, const Change& chang
   if (change.kind == ChangeKind::replace_drive) TRY_OK(warn_of_new_path(state, change, plan.warnings));
   if (change.kind == ChangeKind::remove_drive) TRY_OK(check_metadata_stays(state, change, facts, plan.warnings));
   if (change.kind == ChangeKind::add_drive) TRY_OK(warn_of_full_drives(state, after, facts, plan.warnings));
+  if (!facts.full.empty() && (change.kind == ChangeKind::rebalance || change.kind == ChangeKind::set_rule)) {
+    plan.warnings.emplace_back("some drives are full: blocks that belong there survive less than shown, until they have room");
+  }
   if (change.kind == ChangeKind::set_class) warn_of_new_class(after, change.storage_class, plan.warnings);
   if (change.kind == ChangeKind::weigh_drive) TRY_OK(check_shares(state, after, facts));
   const bool is_class = change.kind == ChangeKind::set_class;

@@ -12,6 +12,7 @@
 #include "ring/room.h"
 #include "server/admin/health/redundancy.h"
 #include "server/admin/health/room_view.h"
+#include "server/admin/health/shared_devices.h"
 
 namespace gabion::serve {
 namespace {
@@ -82,12 +83,18 @@ std::map<DriveId, std::uint64_t> expected_capacities(const PlanFacts& facts) {
   return out;
 }
 
-void describe_present(const ClusterView& seen, LayoutView& out) {
+void describe_present(const ClusterView& seen, Plan& plan) {
+  LayoutView& out = plan.before;
   const erasure::Profile code{seen.data_shards, seen.parity_shards};
   const Redundancy redundancy = redundancy_of(seen);
   out.usable = room_for(seen, code, &DriveView::capacity);
   out.code = erasure::to_string(code);
   out.survives = redundancy.unknown.empty() ? failures_text(redundancy.overall(), seen.stored.levels) : "not known";
+  const std::optional<int> devices = devices_survived(seen);
+  if (!redundancy.unknown.empty() || !devices || *devices >= redundancy.overall().drives) return;
+  out.survives +=
+      *devices == 0 ? ", but not 1 device" : fmt::format(", but only {} device{}", *devices, *devices == 1 ? "" : "s");
+  plan.after.survives += " on separate devices";
 }
 
 void describe_outlook(const Outlook& outlook, const PlanFacts& facts, LayoutView& out) {
@@ -156,7 +163,7 @@ void describe_outlooks(const Outlook& before, const Outlook& after, const PlanFa
   };
   if (plan.before.code != plan.after.code) explain("STANDARD", standard(before), standard(after));
   explain("the metadata", before.metadata, after.metadata);
-  if (facts.seen) describe_present(*facts.seen, plan.before);
+  if (facts.seen) describe_present(*facts.seen, plan);
   if (levels.rule >= had.rule) return;
   plan.warnings.push_back(fmt::format("afterwards, the rule is to survive the loss of a {} instead of a {}",
                                       levels.noun(levels.rule), had.noun(had.rule)));

@@ -5,8 +5,10 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 #include "common/disk/mounts.h"
+#include "gateway/data/placement.h"
 #include "server/admin/health/voters.h"
 
 namespace gabion::serve {
@@ -56,7 +58,9 @@ void add_full_drives(const ClusterView& view, std::vector<Problem>& problems) {
     return drive.up && !drive.full && !drive.draining && !drive.out && !drive.metadata_only;
   });
   const bool has_full_domain = std::ranges::any_of(problems, [](const Problem& found) { return found.code == "DOMAIN_FULL"; });
-  const bool rejects = has_full_domain || static_cast<unsigned>(writable) < view.data_shards + std::min(view.parity_shards, 1u);
+  const gateway::data::BlockLayout layout({std::max(view.data_shards, 1u), view.parity_shards}, 1, false);
+  const bool rejects =
+      has_full_domain || std::cmp_less(writable, gateway::data::Targets::drives_needed(layout, view.drives.size()));
   for (const DriveView& drive : view.drives) {
     if (!drive.full || !drive.up || drive.out) continue;
     const char* const effect = rejects ? "too few drives have room, so new data is rejected" : "new data goes to other drives";

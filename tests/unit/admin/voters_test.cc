@@ -170,6 +170,15 @@ TEST_CASE("full drives are problems, and errors where they stop writes") {
     for (auto& drive : rig.reports[node].drives) drive.full = true;
   }
   CHECK(serve::health(own_problems(rig.view())) == serve::Health::error);
+  // The rule is not enforced while a node is down, and three drives can take two shards each.
+  rig.reports[3].up = false;
+  rig.reports[3].drives.clear();
+  const auto is_rejecting = [&] {
+    return std::ranges::any_of(own_problems(rig.view()), [](const auto& each) { return each.message.ends_with("is rejected"); });
+  };
+  CHECK(!is_rejecting());
+  rig.reports[4].drives[0].full = true;
+  CHECK(is_rejecting());
 }
 
 TEST_CASE("a file system counts once, and drives of one device are flagged, but only within one machine") {
