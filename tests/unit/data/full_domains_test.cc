@@ -87,7 +87,7 @@ TEST_CASE("a zone whose other drives are down is full") {
   ZonedWorld w;
   w.fill(8, 9);
   w.stop(10, 11);
-  CHECK(w.accepted() == 0);
+  CHECK(w.accepted("out of space: zone-c is full, and new data must survive the loss of a zone") == 0);
 }
 
 TEST_CASE("a full zone rejects no write that misses the rule for another reason") {
