@@ -101,6 +101,7 @@ ring::Tolerance quorum_tolerance(const ClusterView& view, const RaftGroupView& g
   const auto voters = static_cast<int>(std::ranges::count(group.members, RaftRole::voter, &RaftMemberView::role));
   const std::vector<NodeId> working = working_voters(view, group);
   std::vector<int> copies;  // of those
+  copies.reserve(working.size());
   for (const NodeId node : working) {
     copies.push_back(std::max(1, static_cast<int>(std::ranges::find(view.nodes, node, &NodeView::id)->metadata_copies)));
   }

@@ -88,6 +88,7 @@ task<Result<void>> Replicas::open_groups() {
     const std::vector<NodeId>& voters = options_.groups[id].voters;
     if (std::ranges::count(voters, options_.self) == 0) continue;
     std::vector<metadata::raft::Member> founders;
+    founders.reserve(voters.size());
     for (const NodeId voter : voters) founders.push_back({voter});
     if (id != metadata::kRootGroup && !raft_->knows(id)) {
       CO_CHECK(co_await raft_->found(id, std::exchange(founders, {})));
@@ -141,6 +142,7 @@ metadata::raft::GroupStatus Replicas::status(metadata::GroupId group) const {
 
 std::vector<metadata::raft::GroupStatus> Replicas::statuses() const {
   std::vector<metadata::raft::GroupStatus> all;
+  all.reserve(groups_.size());
   for (const auto& [id, group] : groups_) all.push_back(group->status());
   return all;
 }
