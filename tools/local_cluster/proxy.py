@@ -19,6 +19,7 @@ class Proxy:
     def __init__(self, directory):
         self.path = Path(directory) / "cluster.json"
         self.state, self.servers = {}, {}
+        self.tasks = set()  # or Python collects one whose caller has sent everything, which closes its connection
 
     async def follow(self):
         """Until the cluster is gone, or has another proxy."""
@@ -36,6 +37,8 @@ class Proxy:
 
     async def serve(self, number):
         async def connected(reader, writer):
+            self.tasks.add(task := asyncio.current_task())
+            task.add_done_callback(self.tasks.discard)
             with contextlib.suppress(OSError):
                 await self.connect(number, reader, writer)
             writer.close()
