@@ -425,6 +425,7 @@ task<Result<PlannedChange>> NodeClusterControl::planned(Context ctx, metadata::M
       co_return Error(Errc::not_found, fmt::format("there is no node {}", gabion::to_string(node)));
     }
     CO_TRY(fresh, co_await drive_of(ctx, node, change.path, what));
+    fresh->set_node(static_cast<std::uint32_t>(node));
   }
   PlanFacts known = facts(current.state, current.version);
   known.seen = std::move(present);

@@ -11,6 +11,22 @@
 
 namespace gabion::test {
 
+TEST_CASE("a new drive adds its size, unless it may share a file system with drives of its own node") {
+  const auto added_if_shared_on = [](std::size_t report) {
+    ControlRig rig;
+    for (auto& drive : rig.reports[report].drives) {
+      drive.size = 50 * GiB;
+      drive.capacity = 25 * GiB;
+    }
+    Change add = of_node(ChangeKind::add_drive, 1);
+    add.path = "/mnt/new";
+    const serve::Plan plan = rig.plan(add).value();
+    return plan.after.capacity - plan.before.capacity;
+  };
+  CHECK(added_if_shared_on(0) == 0);
+  CHECK(added_if_shared_on(3) == 50 * GiB);
+}
+
 TEST_CASE("a node is drained by plan, once") {
   ControlRig rig;
   const auto plan = rig.plan(of_node(ChangeKind::drain_node, 6));
