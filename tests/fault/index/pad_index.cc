@@ -1,5 +1,6 @@
 // pad_index INDEX SHARDS gives the index of a stopped drive the entries of so many more shards.
 #include <rocksdb/sst_file_writer.h>
+#include <rocksdb/write_batch.h>
 
 #include <cstdio>
 #include <cstdlib>
@@ -41,13 +42,24 @@ int main(int count, char** words) {
   rocksdb::DB* opened = nullptr;
   require(rocksdb::DB::Open(options, path, &opened));
   const std::unique_ptr<rocksdb::DB> db(opened);
-  // The new tables then go to the last levels too, where they cause no compaction.
+  // Only in an empty index do all new tables go to the last level, where they cause no compaction.
+  rocksdb::WriteBatch removal, rows;
+  {
+    const std::unique_ptr<rocksdb::Iterator> row(db->NewIterator({}));
+    for (row->SeekToFirst(); row->Valid(); row->Next()) {
+      require(removal.Delete(row->key()));
+      require(rows.Put(row->key(), row->value()));
+    }
+    require(row->status());
+  }
+  require(db->Write({}, &removal));
   rocksdb::CompactRangeOptions compaction;
-  compaction.change_level = true;
-  compaction.target_level = options.num_levels - 1;
+  compaction.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForce;
   require(db->CompactRange(compaction, nullptr, nullptr));
   rocksdb::IngestExternalFileOptions ingestion;
   ingestion.move_files = true;
   require(db->IngestExternalFile(tables, ingestion));
+  require(db->Write({}, &rows));
+  require(db->Flush({}));
   return EXIT_SUCCESS;
 }
