@@ -10,6 +10,7 @@
 #include "server/config/admin_port_note.h"
 #include "server/config/descriptors.h"
 #include "server/config/local_server.h"
+#include "server/config/machine.h"
 #include "server/config/permission_advice.h"
 #include "server/config/variables.h"
 #include "server/front.h"
