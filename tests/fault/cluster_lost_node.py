@@ -34,9 +34,9 @@ def body(directory):
         check_cluster(cluster, ledger, "with another one gone", names=[name for name in left if name != "n6"])
         cluster.start("n6", "n7")
         cluster.wait_up("n6")
-        if state_of(cluster, cluster.number_of("n6")) == "out":
-            cluster.admin("node", "undrain", cluster.number_of("n6"), "--yes")
-        cluster.admin("node", "undrain", number, "--yes")
+        for returning in (cluster.number_of("n6"), number):  # either may have returned by itself
+            done = cluster.admin("node", "undrain", returning, "--yes", code=None)
+            check(done.returncode == 0 or "nothing to do" in done.stdout + done.stderr, f"the node is not taken back: {done}")
         cluster.wait_up()
         cluster.wait_jobs()
         pause(REQUEST_SECONDS)
