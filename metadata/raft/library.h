@@ -17,7 +17,7 @@
 //   - a member that installs a snapshot neither votes nor stands: the library gets the snapshot only once the state has arrived
 //   - a member that has missed its promotion refuses the vote that a candidate needs of it: every member votes
 //   - a member that alone has its own demotion cannot stand, and refuses all shorter logs: it is sent once it is committed
-//   - a candidate that times out raises its term without a pre-vote, so slow candidates split the vote for ever: it begins anew
+//   - a candidate that times out raises its term without a pre-vote, so slow candidates split the vote for ever: it is restarted
 //   - the answer to a leader of an earlier term has an uninitialized index, which counts if that node leads again: it is replaced
 //   - failed writes hang silently: a Host never reports one, it stops
 // One thread. The host's functions are called from within the calls below and must not call back.
