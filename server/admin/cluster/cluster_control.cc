@@ -398,8 +398,16 @@ task<Result<metadata::DriveInfo>> NodeClusterControl::drive_of(Context ctx, Node
   boost::json::object body;
   body["path"] = path;
   body["make"] = what == Drive::make;
-  CO_TRY(const auto answer, co_await ask_node(ctx, node, "self/drives", std::move(body)));
-  co_return drive_in(answer, node);
+  // A node that has just restarted sends heartbeats before this one has connected to it again.
+  const TimePoint latest = options_.clock->now() + kHeartbeatWait;
+  for (;;) {
+    const auto answer = co_await ask_node(ctx, node, "self/drives", body);
+    if (answer) co_return drive_in(*answer, node);
+    if (answer.error().code != Errc::unavailable || what == Drive::make || options_.clock->now() >= latest) {
+      co_return answer.error();
+    }
+    co_await options_.clock->sleep(kHeartbeatPoll);
+  }
 }
 
 task<Result<boost::json::object>> NodeClusterControl::ask_node(Context ctx, NodeId node, std::string path,

@@ -27,6 +27,18 @@ TEST_CASE("a new drive adds its size, unless it may share a file system with dri
   CHECK(added_if_shared_on(3) == 50 * GiB);
 }
 
+TEST_CASE("a plan asks a node again that is not connected yet") {
+  ControlRig rig;
+  int asked = 0;
+  rig.ask = [&](Context, NodeId, serve::AdminRequest request) -> task<Result<serve::AdminAnswer>> {
+    const bool is_connected = request.path.ends_with("self/drives") && ++asked > 2;
+    co_return Error(is_connected ? Errc::invalid : Errc::unavailable, "no such drive");
+  };
+  Change add = of_node(ChangeKind::add_drive, 4);
+  add.path = "/mnt/new";
+  CHECK(rig.plan(add).error().code == Errc::invalid);
+}
+
 TEST_CASE("a node is drained by plan, once") {
   ControlRig rig;
   const auto plan = rig.plan(of_node(ChangeKind::drain_node, 6));
