@@ -59,7 +59,7 @@ class Library {
     // Whether the state holds everything up to the announced snapshot. If not, the host fetches it, and then passes the
     // announcement to receive() again.
     virtual bool has_state_for(NodeId from, const Message& announcement) = 0;
-    // The log begins anew behind a snapshot that the state holds; installed() follows when that is durable.
+    // The log is truncated to a snapshot that the state holds; installed() follows when that is durable.
     virtual void install(const Snapshot& snapshot) = 0;
     // Goes out when what it rests on is durable.
     virtual void send(NodeId to, const Message& message) = 0;
