@@ -5,6 +5,7 @@
 #include <boost/asio/strand.hpp>
 #include <boost/asio/thread_pool.hpp>
 
+#include "common/crypto/node_key.h"
 #include "common/steered_clock.h"
 #include "server/cluster/cluster_layout.h"
 #include "server/cluster/cluster_port.h"
@@ -41,6 +42,7 @@ struct NodeBase {
 
   ClusterId cluster = {};
   NodeId self{};
+  NodeKey key = {};
   Secrets secrets = {};
   std::atomic<bool> started{false};
 
