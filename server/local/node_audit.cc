@@ -210,6 +210,8 @@ task<void> NodeAudit::stop() {
   co_await run_on(sender_->executor(), sweeping_.close());
 }
 
+std::uint64_t NodeAudit::plaintext_bytes() const { return directory_ ? 0 : log_->bytes_behind({}); }
+
 void NodeAudit::register_metrics() {
   MetricsRegistry& registry = options_.registry;
   registry.add("gabion_audit_records_total", "Records submitted to the audit log.", "", log_->records());

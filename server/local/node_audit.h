@@ -40,6 +40,8 @@ class NodeAudit {
   task<void> stop();  // returns when all is durable; nothing is recorded any more
 
   gateway::audit::Log& log() { return *log_; }
+  // What is left to encrypt on the drives. Does not block.
+  std::uint64_t plaintext_bytes() const;
   // What `gabion admin audit` asks of a node. Without a "cursor": how the log is. With one, "" for the beginning: a page of its
   // records, of those that "since", "until" (dates) and "tenant" choose. "more" says whether to ask on, from "next".
   task<Result<boost::json::object>> answer(Context ctx, boost::json::object question);
