@@ -1,6 +1,7 @@
 #include "server/cluster/node_marker.h"
 
 #include <fmt/format.h>
+#include <pwd.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -48,12 +49,29 @@ bool has_listed_drive(const Config& config) {
   return listed && std::ranges::find_first_of(config.drives, split(*listed, '\n'), is_same_path) != config.drives.end();
 }
 
+// systemd sets no HOME for a service of root.
+std::string home_folder() {
+  if (const char* const home = std::getenv("HOME")) return home;
+  std::string buffer(16 * KiB, '\0');
+  passwd entry{}, *found = nullptr;
+  (void)::getpwuid_r(::geteuid(), &entry, buffer.data(), buffer.size(), &found);
+  return found == nullptr ? "" : found->pw_dir;
+}
+
 bool runs_as_service() {
   const char* const folders = std::getenv("STATE_DIRECTORY");  // from systemd
   return folders != nullptr && std::ranges::count(split(folders, ':'), std::string_view(kServiceFolder)) != 0;
 }
 
 }  // namespace
+
+std::string host_state_folder(const Config& config) {
+  if (!config.cluster_marker.empty()) return std::filesystem::path(absolute_form(config.cluster_marker)).parent_path();
+  const char* const state = std::getenv("XDG_STATE_HOME");
+  if (state != nullptr && *state == '/') return fmt::format("{}/gabion", state);
+  const std::string home = home_folder();
+  return home.starts_with('/') ? home + "/.local/state/gabion" : std::string();
+}
 
 Result<std::unique_ptr<PosixDisk>> open_marker_folder(const Config& config) {
   auto folder = PosixDisk::open_root(std::filesystem::path(config.cluster_marker).replace_filename("."));

@@ -11,6 +11,9 @@
 
 namespace gabion::serve {
 
+// The folder outside the drives where this host keeps what it knows: that of `cluster.marker`, or else `gabion` in
+// $XDG_STATE_HOME or ~/.local/state. Empty if there is none. It may not exist yet, and other nodes may use it too.
+std::string host_state_folder(const Config& config);
 Result<std::unique_ptr<PosixDisk>> open_marker_folder(const Config& config);
 std::string name_beside_marker(const Config& config, std::string_view suffix);
 // An error if the file exists and the drives are empty (nullopt) or belong to another cluster.
