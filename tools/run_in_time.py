@@ -15,6 +15,7 @@ import subprocess
 import sys
 import textwrap
 import time
+import xml.etree.ElementTree as ET
 from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
 from dataclasses import dataclass
 from pathlib import Path
@@ -126,17 +127,26 @@ class Schedule:
         return seconds
 
 
+def report_failed_build(name: str, output: str, report: Path) -> None:
+    """In the form of ctest's reports, so that the summary names the test."""
+    case = ET.Element("testcase", name=name, time="0", status="fail")
+    ET.SubElement(case, "system-out").text = re.sub(r"[\0-\10\13-\37]", "", output)
+    ET.ElementTree(case).write(report)
+
+
 def run(schedule: Schedule, preset: str, reports: Path) -> bool:
     def call(*command: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                               errors="replace")
 
     def run_test(test: Test) -> subprocess.CompletedProcess[str]:
+        report = reports / f"{test.name}.xml"
         # tools/build would configure again, and so rewrite the list of tests while other tests start.
         if BUILD_LOCK in test.locks and (built := call("ninja", "-C", f"build/{preset}", "-j1", test.name)).returncode != 0:
+            report_failed_build(test.name, built.stdout, report)
             return built
         return call("ctest", "--preset", preset, "-R", f"^{re.escape(test.name)}$", "--no-tests=error",
-                    "--test-output-size-passed", "1000000", "--output-junit", str(reports / f"{test.name}.xml"))
+                    "--test-output-size-passed", "1000000", "--test-output-truncation", "head", "--output-junit", str(report))
 
     passed = True
     futures: dict[Future[subprocess.CompletedProcess[str]], Test] = {}

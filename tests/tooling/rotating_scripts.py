@@ -151,7 +151,8 @@ def programs(project):
     project.change("gateway/swift/bulk.cc")
     project.run("tools/test", "--more", says=["Start model_sim (of a changed feature)"], **later)
     project.write("tests/sim/swift/model.cc", "int main() { return missing; }\n")
-    project.run("tools/test", "--more", fails=True, says=["Start model_sim (changed)", "undeclared identifier"], **later)
+    project.run("tools/test", "--more", fails=True, says=["Start model_sim (changed)", "undeclared identifier", "Failed: model_sim"],
+                **later)
 
     def chosen(share):
         code = "import rotation; print(*rotation.changed_or_due(['gateway/swift/other.cc', 'ring/ring.cc']))"
@@ -199,9 +200,21 @@ def stages(project):
     check("ran [--" not in run(2, fails=True, says=["s FAILED tools/test"]), "a stage ran after a failed build")
 
 
+def last_output(project):
+    """A test of the first stage fails after much output. The end of the whole run has the last lines, and the reason."""
+    project.write("tests/CMakeLists.txt", "include(scripts.cmake)\n")
+    project.write("tests/fault/always.py", "import sys\nprint('early\\n' * 100_000, 'late ' * 1000)\nsys.exit('FAILED: wrong')\n")
+    project.copy("tools/test")
+    (project.root / "tools/test").rename(project.root / "tools/real")
+    project.write("tools/test", '#!/bin/sh\n[ $# != 0 ] || GABION_SHARE=none exec tools/real --more\necho "ran [$*]"\n')
+    end = project.run(".ci/run", fails=True).partition("ran [--more]")[2]
+    check(re.search(r"The last output of fault.always (early )+(late )+FAILED: wrong Failed: fault.always: wrong === CI took", end)
+          and len(end) < 1000, f"the run ends with: {end[-2000:]}")
+
+
 def body(directory):
     project = Project(directory)
-    for case in (slots_and_locks, guarantee, order, deadline, programs, stages):
+    for case in (slots_and_locks, guarantee, order, deadline, programs, stages, last_output):
         say(case.__name__)
         case(project)
 
