@@ -53,13 +53,16 @@ def run_script(server, script, firefox=False, **given):
     need("firefox-esr" if firefox else "chromium")
     check(shutil.which("node") and shutil.which("npm"), "Node.js is not installed: run tools/setup")
     install_playwright()
+    failures = server.directory / "browser-failures.txt"
+    failures.write_text("")
     given = {"console": server.admin_endpoint, "s3": server.endpoint, "root": key_of(ROOT), "gabion": binary(),
              "directory": str(server.directory), "chromium": shutil.which("chromium"),
-             "firefox": firefox and shutil.which("firefox-esr"), **given}
+             "firefox": firefox and shutil.which("firefox-esr"), "failures": str(failures), **given}
     process = subprocess.Popen(["node", str(TESTS / f"{script}.mjs")], env={**os.environ, "GABION_GIVEN": json.dumps(given)},
                                stdin=subprocess.DEVNULL)
     try:
-        check(process.wait() == 0, f"{script}.mjs failed")
+        code = process.wait()
+        check(code == 0, "; ".join(failures.read_text().splitlines()) or f"{script}.mjs ended with {code}")
     finally:
         process.send_signal(signal.SIGINT)  # Playwright then closes its browser
         process.wait()

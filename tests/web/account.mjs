@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { client, eventually, given, go, HOSTILE_NAMES, inspect, LAN_HOST, open, run } from "./harness.mjs";
+import { client, eventually, given, go, HOSTILE_NAMES, inspect, LAN_HOST, open, pick, run } from "./harness.mjs";
 import { currentStep, oneTimeCode } from "./totp.mjs";
 
 const button = (page, name) => page.getByRole("button", { name, exact: true });
@@ -77,7 +77,7 @@ async function selfService() {
   await inspect(page, "account-new-key");
   await button(page, "Done").click();
   await button(page, `Actions for ${key.access_key}`).click();
-  await page.getByRole("menuitem", { name: "Deactivate" }).click();
+  await pick(page.getByRole("menuitem", { name: "Deactivate" }));
   await page.getByText("Inactive").waitFor();
   await assert.rejects(client(key).disk("GET", "disks"), /403/);
 
@@ -116,7 +116,7 @@ async function selfService() {
   await button(dialog, "Remove").click();
   await page.getByText("protected only by its password").waitFor();
   await button(page, `Actions for ${key.access_key}`).click();
-  await page.getByRole("menuitem", { name: "Delete" }).click();
+  await pick(page.getByRole("menuitem", { name: "Delete" }));
   await button(dialog, "Delete").click();
   await eventually(() => page.getByText(key.access_key).count(), 0);
 }

@@ -1,7 +1,7 @@
 // What the tests of the pages under Cluster share.
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
-import { given, go, inspect } from "./harness.mjs";
+import { given, go, inspect, pick } from "./harness.mjs";
 
 /** Runs a command line as an operator would paste it into a shell, and returns its output. */
 export async function shell(command) {
@@ -42,7 +42,7 @@ export async function applyPlan(page) {
 
 export async function choose(page, subject, item) {
   await button(page, `Actions for ${subject}`).click();
-  await page.getByRole("menuitem", { name: item, exact: true }).click();
+  await pick(page.getByRole("menuitem", { name: item, exact: true }));
 }
 
 /** Visits every page of a browser whose language is Chinese. */

@@ -16,7 +16,7 @@ import {
   shownNames,
   submit,
 } from "./files_support.mjs";
-import { client, eventually, given, go, HOSTILE_NAMES, inspect, LAN_HOST, open, run } from "./harness.mjs";
+import { client, eventually, given, go, HOSTILE_NAMES, inspect, LAN_HOST, open, pick, run } from "./harness.mjs";
 
 const { alice, bob, carol, dan, boss } = given;
 const home = await homeOf(alice);
@@ -391,7 +391,7 @@ async function layouts() {
       await inspect(page, `${name}-${suffix}`);
     };
     await press(/Actions for 家庭|家庭 的操作/);
-    await page.getByRole("menuitem", { name: /Activity|动态/ }).click();
+    await pick(page.getByRole("menuitem", { name: /Activity|动态/ }));
     await look("activity", ".activity");
     for (const route of ["search?kind=documents", "recent", "favorites"]) {
       await go(page, `/${route}`);

@@ -416,7 +416,7 @@ async function buckets() {
   await s3("PUT", "plain?versioning", "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>");
   for (const [key, text] of [
     ["a b+c.txt", "one"],
-    ["a b+c.txt", "two"],
+    ["a b+c.txt", "second"],
     ["logs/x", "x"],
     ["logs/deep/y:z", "y"],
     ["taken", "t"],
@@ -431,6 +431,7 @@ async function buckets() {
   await button(dialog(page), "Restore").click();
   await eventually(() => bucket.text("a b+c.txt"), "one");
   await page.keyboard.press("Escape");
+  await entry(page, "a b+c.txt").filter({ hasText: "3 B" }).waitFor(); // renaming what was listed before would be a conflict
   await act(page, "a b+c.txt", "Rename");
   await dialog(page).getByLabel("Name").fill("taken");
   await button(dialog(page), "Rename").click();

@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { client, eventually, given } from "./harness.mjs";
+import { client, eventually, given, pick } from "./harness.mjs";
 
 /** A disk as its user sees it through the APIs. `contents` maps paths to bytes. */
 export function diskOf(who, name) {
@@ -41,7 +41,7 @@ export const see = (scope, text) => scope.getByText(text).first().waitFor();
 
 export async function choose(page, menu, item) {
   await button(page, menu).click();
-  await page.getByRole("menuitem", { name: item, exact: true }).click();
+  await pick(page.getByRole("menuitem", { name: item, exact: true }));
 }
 
 /** Chooses from the menu of a file or folder. */

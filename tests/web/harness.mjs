@@ -1,9 +1,10 @@
 // What the browser tests share. tests/support/browser.py starts a script; web/README.md lists the variables for debugging.
 import assert from "node:assert/strict";
 import { webcrypto } from "node:crypto";
-import { mkdirSync, readdirSync } from "node:fs";
+import { appendFileSync, mkdirSync, readdirSync } from "node:fs";
 import { basename, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { stripVTControlCharacters } from "node:util";
 import { AwsClient } from "aws4fetch";
 import axe from "axe-core";
 import { chromium, firefox } from "playwright-core";
@@ -92,6 +93,12 @@ export async function open(
 /** Goes to another route without loading the page again. */
 export const go = (page, route) => page.evaluate((hash) => void (location.hash = hash), route);
 
+/** Clicks a menu item and waits until its action has begun. The menu starts it from a timer, which a reload would drop. */
+export async function pick(item) {
+  await item.click();
+  await item.page().evaluate(() => new Promise((resolve) => setTimeout(resolve)));
+}
+
 /** Waits until `read` returns `expected` (compared deeply). */
 export async function eventually(read, expected = true) {
   const end = Date.now() + WAIT_MS;
@@ -162,6 +169,16 @@ function launchFirefox() {
   return firefox.launch({ channel: "moz-firefox", executablePath: given.firefox, firefoxUserPrefs });
 }
 
+/** Adds the step and the message to the line with which the Python script fails. */
+function noteFailure(name, error) {
+  const [stack] = String(error.stack).split("at async run ");
+  const steps = stack.match(/(?<=\/tests\/[\w/]+\/)(?!harness)\w+\.mjs:\d+/g) ?? [];
+  const message = stripVTControlCharacters(error.message ?? String(error)).replace(/\s+/g, " ");
+  appendFileSync(given.failures, `${[name, ...steps.reverse()].join(" > ")}: ${message.slice(0, 300).trim()}\n`);
+}
+
+process.on("uncaughtExceptionMonitor", (error) => noteFailure("uncaught", error));
+
 /** Runs the functions in order, each with new pages, and sets the exit status. A failure leaves screenshots in `directory`. */
 export async function run(...cases) {
   browser = await (given.firefox ? launchFirefox() : launchChromium());
@@ -174,6 +191,7 @@ export async function run(...cases) {
       console.log(`${test.name}: ${Date.now() - start} ms`);
     } catch (error) {
       process.exitCode = 1;
+      noteFailure(test.name, error);
       console.log(`${test.name} FAILED: ${error.stack}\n${problems.join("\n")}`);
       for (const [index, page] of browser
         .contexts()

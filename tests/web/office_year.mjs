@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { act, button, choose, dialog, entry, see, shownNames, submit } from "./files_support.mjs";
-import { eventually, given, go, inspect, open, run } from "./harness.mjs";
+import { eventually, given, go, inspect, open, pick, run } from "./harness.mjs";
 import { admin, join, sendThrough } from "./office_support.mjs";
 
 const { ann, gus, ida, wei } = given;
@@ -116,7 +116,7 @@ async function weiJoins() {
   await see(dialog(owners), "Acme / Sent");
   await inspectBoth(owners, gus, "move", async (phone) => {
     await entry(phone, "offer.txt").getByRole("button").click();
-    await phone.getByRole("menuitem", { name: "移动" }).click();
+    await pick(phone.getByRole("menuitem", { name: "移动" }));
   });
   await submit(owners, "Move here");
   assert.deepEqual(await home.names("Clients/Acme/Sent"), ["offer.txt"]);

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { AwsClient } from "aws4fetch";
-import { HOSTILE_NAMES, client, eventually, given, go, inspect, open, run } from "./harness.mjs";
+import { HOSTILE_NAMES, client, eventually, given, go, inspect, open, pick, run } from "./harness.mjs";
 
 const { s3, disk } = client(given.boss);
 const read = async (path) => (await s3("GET", path)).text();
@@ -48,7 +48,7 @@ async function refused(page, reason) {
 
 async function chooseInMenu(page, name, item) {
   await press(page, `Actions for ${name}`);
-  await page.getByRole("menuitem", { name: item }).click();
+  await pick(page.getByRole("menuitem", { name: item }));
 }
 
 async function addStatement(page, template, values = {}) {

@@ -1,6 +1,6 @@
 // The controls of a search. Its text and kind are kept in the address, so that the Back button returns to the results.
 import { SearchX } from "lucide";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Empty, formatName, href, navigate, route, Select, TextField } from "../kit";
 import { SEARCH_KINDS, type SearchKind } from "./search";
 import { t } from "./texts";
@@ -29,7 +29,8 @@ export function SearchField({ label, everywhere }: { label: string; everywhere?:
   const { q: text, kind } = searched();
   const [typed, setTyped] = useState(text);
   const box = useRef<HTMLDivElement>(null);
-  useEffect(() => setTyped((before) => (before.trim() === text ? before : text)), [text]);
+  // An ordinary effect would run later, and erase what was typed meanwhile.
+  useLayoutEffect(() => setTyped((before) => (before.trim() === text ? before : text)), [text]);
   useEffect(() => {
     if (typed.trim() === text) return;
     const timer = setTimeout(() => changeSearch({ q: typed.trim() }), TYPING_MS);
