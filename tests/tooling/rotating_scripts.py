@@ -151,8 +151,8 @@ def programs(project):
     project.change("gateway/swift/bulk.cc")
     project.run("tools/test", "--more", says=["Start model_sim (of a changed feature)"], **later)
     project.write("tests/sim/swift/model.cc", "int main() { return missing; }\n")
-    project.run("tools/test", "--more", fails=True, says=["Start model_sim (changed)", "undeclared identifier", "Failed: model_sim"],
-                **later)
+    says = ["Start model_sim (changed)", "undeclared identifier", "Failed: model_sim"]
+    project.run("tools/test", "--more", fails=True, says=says, **later)
 
     def chosen(share):
         code = "import rotation; print(*rotation.changed_or_due(['gateway/swift/other.cc', 'ring/ring.cc']))"
@@ -208,8 +208,8 @@ def last_output(project):
     (project.root / "tools/test").rename(project.root / "tools/real")
     project.write("tools/test", '#!/bin/sh\n[ $# != 0 ] || GABION_SHARE=none exec tools/real --more\necho "ran [$*]"\n')
     end = project.run(".ci/run", fails=True).partition("ran [--more]")[2]
-    check(re.search(r"The last output of fault.always (early )+(late )+FAILED: wrong Failed: fault.always: wrong === CI took", end)
-          and len(end) < 1000, f"the run ends with: {end[-2000:]}")
+    wanted = "The last output of fault.always (early )+(late )+FAILED: wrong Failed: fault.always: wrong === CI took"
+    check(re.search(wanted, end) and len(end) < 1000, f"the run ends with: {end[-2000:]}")
 
 
 def body(directory):
