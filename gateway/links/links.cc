@@ -11,6 +11,7 @@
 #include "gateway/iam/directory.h"
 #include "gateway/iam/people.h"
 #include "gateway/links/allowance.h"
+#include "gateway/links/change_record.h"
 #include "gateway/links/codes.h"
 #include "gateway/links/creator.h"
 #include "gateway/links/service.h"
@@ -18,11 +19,17 @@
 #include "gateway/links/subtree.h"
 #include "gateway/links/tokens.h"
 #include "gateway/objects/page_memory.h"
+#include "metadata/record_follower.h"
 
 namespace gabion::gateway::links {
 namespace {
 
 constexpr std::size_t kLinksPerPageMax = 1000, kSessionKeyBytes = 32;
+
+// The change has happened in any case. If this fails, backups find it at their next interval.
+task<void> notify_backups(const Service& service, Context ctx) {
+  std::ignore = co_await service.records.write(ctx, kLinksChangedRecord, std::string());
+}
 // A client that asks for the longest lifetime computes the expiry by its own clock, which may be this far ahead.
 constexpr WallMicros kClientClockSlack = 15 * 60'000'000ULL;
 
@@ -458,6 +465,7 @@ task<Outcome<Link>> Links::change(const objects::Call& call, const std::string& 
   if (!updated)
     co_return updated.error().code == Errc::not_found ? Failure(kNoSuchLink) : objects::failure(call, updated.error());
   if (!applied) co_return applied.error();
+  co_await notify_backups(service_, call.context);
   co_return co_await describe_with_state(service_, call, record);
 }
 
@@ -465,6 +473,7 @@ task<Outcome<>> Links::revoke(const objects::Call& call, const std::string& id) 
   CO_TRY(const Record record, co_await read_managed_link(service_, call, id));
   const IndexEntry entry(record);
   const auto erased = co_await service_.store.erase(call.context, entry);
+  co_await notify_backups(service_, call.context);
   if (!erased) co_return objects::failure(call, erased.error());
   co_return Outcome<>();
 }

@@ -6,6 +6,9 @@
 
 #include "gateway/objects/layer.h"
 
+namespace gabion::metadata {
+class RecordFollower;
+}
 namespace gabion::gateway::iam {
 class Directory;
 class Notices;
@@ -32,6 +35,7 @@ struct Settings {
 struct Service {
   const objects::Layer& layer;
   const iam::Directory& directory;
+  metadata::RecordFollower& records;
   Store& store;
   Codes& codes;
   ZipBudget& zips;

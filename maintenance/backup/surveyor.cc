@@ -7,9 +7,11 @@
 #include "common/for_each_index.h"
 #include "common/log.h"
 #include "gateway/data/group_walk.h"
+#include "gateway/links/change_record.h"
 #include "maintenance/backup/passphrases.h"
 #include "maintenance/backup/repository/latest.h"
 #include "maintenance/backup/repository/repair.h"
+#include "maintenance/remotes/alarm_record.h"
 
 namespace gabion::backup {
 namespace {
@@ -60,12 +62,15 @@ task<bool> Surveyor::is_survey_due() {
 
 task<bool> Surveyor::have_accounts_changed() {
   constexpr std::size_t kRecordsAtOnce = 1000;
-  const auto is_account = [](const metadata::Record& record) { return record.key().starts_with("iam/"); };
+  const auto is_urgent = [has_accounts = state_.definition.bucket().empty()](const metadata::Record& record) {
+    if (record.key() == gateway::links::kLinksChangedRecord) return true;
+    return has_accounts && (record.key().starts_with("iam/") || record.key() == remotes::kAlarmSettingsRecord);
+  };
   bool changed = false;
-  for (bool more = state_.definition.bucket().empty(); more;) {
+  for (bool more = true; more;) {
     const auto page = co_await work_.metadata.records(lagging(work_.soon()), records_position_, kRecordsAtOnce);
     if (!page) break;
-    changed = changed || std::ranges::any_of(page->records, is_account);
+    changed = changed || std::ranges::any_of(page->records, is_urgent);
     records_position_ = page->next;
     more = page->more;
   }
@@ -82,12 +87,15 @@ task<Result<void>> Surveyor::survey() {
   CO_TRY(const auto existing, co_await work_.metadata.buckets(work_.soon()));
   CO_CHECK(co_await claim_.keep(repository));
   const std::string earlier_snapshot = saved_configuration_;
-  CO_CHECK(co_await save_configuration(repository));
+  CO_TRY(repository::SavedBucket head, co_await repository.config_head());
+  // A rollback must be noticed while the repository's newest configuration is that of the lost period.
+  if (head.commit != configuration_commit_ || earlier_snapshot.empty()) CO_CHECK(co_await follow_saved(repository, existing));
+  CO_CHECK(co_await save_configuration(repository, std::move(head)));
   const TimePoint now = work_.clock.now();
   const bool thorough = mark.flushes > state_.mark.flushes || now >= compare_all_at_ || claim_.is_contested();
   CO_CHECK(co_await compare_buckets(repository, thorough));
   if (!state_.knows_saved) CO_CHECK(co_await follow_saved(repository, existing));
-  if (!changed || !changed->empty()) co_await claim_.begin_epoch();
+  if (!changed || !changed->empty() || saved_configuration_ != earlier_snapshot) co_await claim_.begin_epoch();
   follow(existing);
   if (thorough) {
     const auto looked = co_await find_missing_files(repository);
@@ -162,14 +170,10 @@ task<Result<std::optional<std::vector<metadata::BucketId>>>> Surveyor::changed_b
   co_return known ? std::optional(std::move(changed)) : std::nullopt;
 }
 
-task<Result<void>> Surveyor::save_configuration(repository::Repository repository) {
-  Context ctx;
-  ctx.deadline = work_.clock.now() + std::chrono::minutes(5);
-  CO_TRY(std::string content, co_await snapshots_(ctx));
-  std::string digest = configuration_digest(content);
-  CO_TRY(const repository::SavedBucket head, co_await repository.config_head());
+task<Result<void>> Surveyor::save_configuration(repository::Repository repository, repository::SavedBucket head) {
   WallMicros known_until = std::max(state_.mark.time, head.committed_us);
   if (head.commit != configuration_commit_ || saved_configuration_.empty()) {
+    CO_CHECK(co_await claim_.repeat_revocations(repository, head.committed_us));
     if (!saved_configuration_.empty()) {
       known_until = head.committed_us;
       schedule_full_comparison();
@@ -179,6 +183,8 @@ task<Result<void>> Surveyor::save_configuration(repository::Repository repositor
     saved_configuration_ = newest ? configuration_digest(newest->content) : std::string();
     configuration_commit_ = head.commit;
   }
+  CO_TRY(std::string content, co_await snapshots_({.deadline = work_.clock.now() + std::chrono::minutes(5)}));
+  std::string digest = configuration_digest(content);
   if (digest == saved_configuration_ && !configuration_is_damaged_) co_return Result<void>();
   saved_configuration_.clear();  // a write that fails may have happened
   const WallMicros now = work_.clock.wall();
@@ -291,7 +297,8 @@ task<Result<void>> Surveyor::find_missing_files(repository::Repository repositor
   if (configuration == Presence::lacking) {
     const auto newest = co_await repository.config(std::nullopt);
     configuration_is_damaged_ = !newest || !newest->problem.empty();
-    CO_CHECK(co_await save_configuration(repository));
+    CO_TRY(repository::SavedBucket head, co_await repository.config_head());
+    CO_CHECK(co_await save_configuration(repository, std::move(head)));
   }
   std::vector<metadata::BucketId> ids;
   ids.reserve(state_.buckets.size());

@@ -39,8 +39,8 @@ gateway::previews::Previews::Options preview_options(const Config& config) {
   std::vector<std::string>& paths = out.private_paths;
   paths.insert(paths.end(), config.tls_keys.begin(), config.tls_keys.end());
   paths.insert(paths.end(), {config.vault_token_file, config.vault_secret_id_file, config.audit_directory});
-  for (const char* const variable : {"GABION_MASTER_KEY_FILE", "GABION_ROOT_SECRET_KEY_FILE", "MINIO_ROOT_PASSWORD_FILE",
-                                     "MINIO_SECRET_KEY_FILE", "MINIO_CONFIG_ENV_FILE"}) {
+  for (const char* const variable : {"GABION_MASTER_KEY_FILE", "GABION_RECOVERY_CODE_FILE", "GABION_ROOT_SECRET_KEY_FILE",
+                                     "MINIO_ROOT_PASSWORD_FILE", "MINIO_SECRET_KEY_FILE", "MINIO_CONFIG_ENV_FILE"}) {
     if (const char* const file = std::getenv(variable)) paths.emplace_back(file);
   }
   std::erase(paths, "");
@@ -56,7 +56,14 @@ struct NodeLinks::Parts {
         passwords(codes_thread.executor(), needs.storage.clock(), needs.storage.rng()),
         codes(passwords, store, needs.storage.clock()),
         previews(needs.layer, preview_options(needs.storage.config()), needs.storage.registry()),
-        service{needs.layer, needs.storage.tenancy().directory(), store, codes, zips, previews, link_settings(needs)},
+        service{needs.layer,
+                needs.storage.tenancy().directory(),
+                needs.storage.metadata().follower(),
+                store,
+                codes,
+                zips,
+                previews,
+                link_settings(needs)},
         links(service),
         handler(service, std::move(needs.names_bucket)),
         sweeper(store, needs.storage.metadata(), needs.storage.clock()),

@@ -1,5 +1,6 @@
 #include "server/notices/alarm_setup.h"
 
+#include "maintenance/remotes/alarm_record.h"
 #include "server/cluster/home.h"
 #include "server/config/config.h"
 #include "server/notices/announcer.h"
@@ -7,7 +8,8 @@
 namespace gabion::serve {
 namespace {
 
-constexpr std::string_view kAlarmSettingsPurpose = "alarm settings";
+using remotes::kAlarmSettingsPurpose;
+using remotes::kAlarmSettingsRecord;
 
 // Before there is a quorum, drives are known only by their positions.
 remotes::Home configured_home(const Config& config) {
@@ -56,7 +58,7 @@ AlarmSettings AlarmSetup::in_force() const {
 }
 
 task<Result<AlarmSetup::Record>> AlarmSetup::read_record(Context ctx) {
-  CO_TRY(auto found, co_await records_.read<SealedAlarmSettings>(ctx, kRecord));
+  CO_TRY(auto found, co_await records_.read<SealedAlarmSettings>(ctx, kAlarmSettingsRecord));
   if (found.empty()) co_return Record();
   CO_TRY(AlarmSettings settings, open_alarm_settings(found.front().value, needs_.master));
   co_return Record{std::move(settings), std::move(found.front().value), found.front().revision};
@@ -84,10 +86,10 @@ task<Result<void>> AlarmSetup::change(Context ctx, Edit edit) {
   CO_CHECK(edit(record.settings));
   const std::string encoded = record.settings.SerializeAsString();
   if (encoded.empty()) {
-    if (record.revision != 0) CO_CHECK(co_await records_.erase(ctx, kRecord, record.revision));
+    if (record.revision != 0) CO_CHECK(co_await records_.erase(ctx, kAlarmSettingsRecord, record.revision));
   } else {
     record.stored.set_sealed(wrap(needs_.master, as_bytes(encoded), kAlarmSettingsPurpose, needs_.rng));
-    CO_CHECK(co_await records_.replace(ctx, kRecord, record.revision, record.stored.SerializeAsString()));
+    CO_CHECK(co_await records_.replace(ctx, kAlarmSettingsRecord, record.revision, record.stored.SerializeAsString()));
   }
   CO_CHECK(co_await read(ctx));
   co_return Result<void>();

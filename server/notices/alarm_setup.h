@@ -56,8 +56,6 @@ class AlarmSetup {
   mutable std::mutex mutex_;  // guards the rest
   AlarmSettings in_force_;
   std::optional<std::string> kept_;  // the sealed settings in the node's copy
-
-  static constexpr const char* kRecord = "notices/settings";
 };
 
 }  // namespace gabion::serve

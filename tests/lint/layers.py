@@ -11,7 +11,7 @@ RPC = NET + ["common/rpc"]
 METADATA = ["metadata/compressed.h", "metadata/level.h", "metadata/lineage.h", "metadata/metadata.h", "metadata/same_bytes.h",
             "metadata/records.pb.h", "metadata/tree.pb.h", "metadata/version_log.pb.h", "metadata/tiering.pb.h",
             "metadata/block_index.pb.h", "metadata/every_group.h", "metadata/sharing.pb.h", "metadata/tiers.h",
-            "metadata/record_follower.h"]
+            "metadata/record_follower.h", "metadata/rollback.h"]
 DATA_PATH = BASE + METADATA + ["ring/ring.h", "ring/tolerance.h", "ring/full_domains.h", "erasure", "chunkserver/shard_store.h",
                                "chunkserver/ring_epochs.h", "metadata/loans.h", "metadata/wrapped_keys.h", "gateway/data",
                                "gateway/data/keys"]
@@ -113,7 +113,7 @@ LAYERS = {
     "maintenance/jobs": BASE + METADATA + ["gateway/upkeep/claims.h"],
     "maintenance/backup": DATA_PATH + ["gateway/objects/encryption.pb.h", "gateway/upkeep", "maintenance/backup/repository",
                                        "gateway/usage/stock.h", "maintenance/health/health_records.h", "maintenance/jobs",
-                                       "maintenance/remotes"],
+                                       "maintenance/remotes", "gateway/links/change_record.h"],
     "maintenance/backup/restore": DATA_PATH + ["maintenance/import/import.pb.h",
                                                "gateway/iam", "gateway/links", "gateway/objects", "gateway/upkeep/claims.h",
                                                "gateway/favorites", "gateway/upkeep/notifications.pb.h",
@@ -143,7 +143,8 @@ LAYERS = {
     "gateway/disk": DIALECT + ["gateway/favorites", "gateway/moves", "metadata/erased_deletion.h", "metadata/state/name_matcher.h",
                                "gateway/files", "gateway/iam_api", "gateway/links", "gateway/usage/books.h"],
     "gateway/previews": DIALECT,
-    "gateway/links": DIALECT + ["gateway/previews", "gateway/files", "gateway/usage/books.h", "metadata/metadata.h"],
+    "gateway/links": DIALECT + ["gateway/previews", "gateway/files", "gateway/usage/books.h", "metadata/metadata.h",
+                                "metadata/record_follower.h"],
     "gateway/webdav": DIALECT + ["gateway/files", "gateway/moves"],
     "gateway/nextcloud": DIALECT + ["gateway/favorites", "gateway/files", "gateway/iam_api", "gateway/links", "gateway/previews",
                                     "gateway/webdav"],

@@ -45,10 +45,13 @@ class Tenant:
         return self.query("iam", self.root, Action=action, Version="2010-05-08", **fields)
 
     def query(self, service, credentials, **fields):
+        return succeeds(self.try_query(service, credentials, **fields))
+
+    def try_query(self, service, credentials, **fields):
         body = urllib.parse.urlencode(fields).encode()
         headers = {"host": f"127.0.0.1:{self.server.port}", "content-type": "application/x-www-form-urlencoded"}
         sign(credentials, "POST", "/", [], headers, hashlib.sha256(body).hexdigest(), service=service)
-        return succeeds(self.api.s3.send("POST", "/", {**headers, "content-length": str(len(body))}, body))
+        return self.api.s3.send("POST", "/", {**headers, "content-length": str(len(body))}, body)
 
 
 def run_cases(tenant, cases):

@@ -15,10 +15,12 @@
 #include "gateway/iam/record_names.h"
 #include "maintenance/backup/restore/narrowing.h"
 #include "maintenance/backup/restore/snapshot.h"
+#include "maintenance/remotes/alarm_record.h"
 #include "maintenance/remotes/places.h"
 #include "maintenance/remotes/remotes.h"
 #include "metadata/cluster/classes.h"
 #include "metadata/cluster/edit_state.h"
+#include "metadata/record_follower.h"
 
 namespace gabion::backup::restore {
 namespace {
@@ -227,6 +229,15 @@ task<Result<void>> restore_remotes(const Services& services, const Snapshot& sna
     notes.push_back(fmt::format("the remote {} was not restored: {}", saved.name(), added.error().message));
   }
   co_return Result<void>();
+}
+
+task<Result<void>> restore_alarms(const Services& services, const Snapshot& snapshot) {
+  if (snapshot.alarms().empty()) co_return Result<void>();
+  SealedAlarms record;
+  record.set_sealed(wrap(services.master, as_bytes(snapshot.alarms()), remotes::kAlarmSettingsPurpose, services.rng));
+  const auto written = co_await services.metadata.follower().replace(services.soon(), remotes::kAlarmSettingsRecord, 0,
+                                                                     record.SerializeAsString());
+  co_return written || written.error().code == Errc::conflict ? Result<void>() : written;
 }
 
 Result<std::string> define_class(metadata::ClusterState& state, const metadata::StorageClass& saved, WallMicros now) {

@@ -22,6 +22,8 @@ void withdraw_deletion(metadata::Record& record, Notes& notes);
 // Unless it `merges`, with the secret of version ids, which every node adopts within a second.
 task<Result<void>> restore_accounts(const Services& services, const Snapshot& snapshot, bool merges, Notes& notes);
 task<Result<void>> restore_remotes(const Services& services, const Snapshot& snapshot, Notes& notes);
+// Settings that the cluster has already stay.
+task<Result<void>> restore_alarms(const Services& services, const Snapshot& snapshot);
 // A class that needs more drives than the cluster has gets the profile of STANDARD, and a note is returned.
 // already_exists: the cluster has a class of this name.
 Result<std::string> define_class(metadata::ClusterState& state, const metadata::StorageClass& saved, WallMicros now);

@@ -21,6 +21,7 @@
 #include "maintenance/backup/restore/jobs.h"
 #include "maintenance/backup/restore/omissions.h"
 #include "maintenance/backup/restore/snapshot.h"
+#include "maintenance/remotes/alarm_record.h"
 #include "maintenance/remotes/places.h"
 #include "maintenance/remotes/remotes.h"
 
@@ -88,6 +89,7 @@ class Capture::Reader {
   task<Result<void>> add_remotes(Context ctx, Snapshot& out);
   Result<void> add_accounts(Snapshot& out);
   Result<void> add_keys(Snapshot& out) const;
+  void add_alarms(Snapshot& out) const;
   void open_documents(Snapshot& out) const;
 
   const Needs needs_;
@@ -130,6 +132,7 @@ task<Result<std::string>> Capture::Reader::snapshot(Context ctx) {
   CO_CHECK(add_keys(out));
   if (is_cluster()) {
     for (const auto& [key, stored] : records_.all()) note_service(key, stored.value, out);
+    add_alarms(out);
   }
   open_documents(out);
   co_return out.SerializeAsString();
@@ -342,6 +345,14 @@ Result<void> Capture::Reader::add_keys(Snapshot& out) const {
     *saved.mutable_nodes() = order->nodes();
   }
   return {};
+}
+
+// Settings that cannot be opened must not stop the backup. A restore names them as omitted.
+void Capture::Reader::add_alarms(Snapshot& out) const {
+  const auto stored = records_.all().find(remotes::kAlarmSettingsRecord);
+  SealedAlarms record;
+  if (stored == records_.all().end() || !record.ParseFromString(stored->second.value)) return;
+  if (auto opened = unwrap(needs_.master, record.sealed(), remotes::kAlarmSettingsPurpose)) out.set_alarms(*std::move(opened));
 }
 
 void Capture::Reader::open_documents(Snapshot& out) const {

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "maintenance/backup/restore/saved_accounts.h"
+#include "maintenance/remotes/alarm_record.h"
 #include "metadata/tiers.h"
 
 namespace gabion::backup::restore {
@@ -40,7 +41,7 @@ void note_service(std::string_view key, const std::string& value, Snapshot& out)
   constexpr std::string_view kEdges = "edges/active/", kImports = "import/order/";
   if (key.starts_with(kEdges)) add_omission(out, Omission::EDGE, key.substr(kEdges.size()));
   if (key.starts_with(kImports)) add_omission(out, Omission::IMPORT, key.substr(kImports.size()));
-  if (key == "notices/settings") add_omission(out, Omission::ALARMS, "");
+  if (key == remotes::kAlarmSettingsRecord) add_omission(out, Omission::ALARMS, "");
   const bool is_definition =
       key.starts_with("backup/former/") || (key.starts_with("backup/name/") && key.ends_with("/definition"));
   BackupRecord record;
@@ -70,8 +71,13 @@ Definition for_receipts(const Definition& definition) {
 std::vector<std::string> describe_omissions(const Snapshot& then, const Snapshot& newest) {
   const SavedAccounts earlier(then), later(newest);
   std::set<std::string> out;
-  for (const Omission& omission : then.omissions()) out.insert(describe_omission(omission, earlier));
-  for (const Omission& omission : newest.omissions()) out.insert(describe_omission(omission, later));
+  const auto add = [&](const Snapshot& snapshot, const SavedAccounts& accounts) {
+    for (const Omission& omission : snapshot.omissions()) {
+      if (omission.kind() != Omission::ALARMS || then.alarms().empty()) out.insert(describe_omission(omission, accounts));
+    }
+  };
+  add(then, earlier);
+  add(newest, later);
   for (const metadata::Record& record : newest.accounts()) {
     const gateway::iam::RecordName name = gateway::iam::parse_record_name(record.key());
     if (name.kind == "former") continue;

@@ -6,7 +6,7 @@
 
 namespace gabion::backup::restore {
 
-// For a restore of accounts: names what does not come back, and the revoked access that does.
+// For a restore of accounts: names what does not come back, and the access that stays revoked.
 void report_differences(Tracker& tracker, const Source& source);
 
 // The restored data stays readable in the repositories of its former cluster, so destruction receipts must list them.

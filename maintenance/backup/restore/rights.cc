@@ -4,14 +4,12 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <boost/json.hpp>
 #include <map>
 #include <set>
 #include <utility>
 #include <vector>
 
 #include "common/text.h"
-#include "gateway/iam/record_names.h"
 #include "gateway/links/link.pb.h"
 #include "gateway/objects/acl.h"
 #include "gateway/objects/bucket_access.h"
@@ -20,6 +18,8 @@
 #include "gateway/objects/names.h"
 #include "gateway/policy/policy.h"
 #include "maintenance/backup/restore/buckets.h"
+#include "maintenance/backup/restore/saved_accounts.h"
+#include "maintenance/backup/restore/statements.h"
 
 namespace gabion::backup::restore {
 namespace {
@@ -27,7 +27,6 @@ namespace {
 using gateway::objects::Container;
 using gateway::objects::Member;
 using gateway::objects::Members;
-using Statements = boost::json::array;
 
 constexpr int kMembersNamed = 20;
 
@@ -55,42 +54,6 @@ Message parsed_content(const metadata::Bucket& bucket, metadata::DocumentKind ki
   return message;
 }
 
-// For a valid S3 name, or a wildcard. A node that does not know the condition key denies everybody.
-boost::json::value closing_statement(std::string_view bucket) {
-  constexpr std::string_view kText = R"({{
-    "Sid": "ClosedByRestore", "Effect": "Deny", "Principal": "*", "Action": "s3:*",
-    "Resource": ["arn:aws:s3:::{0}", "arn:aws:s3:::{0}/*"], "Condition": {{"Null": {{"gabion:BucketRole": "true"}}}}
-  }})";
-  return boost::json::parse(fmt::format(kText, bucket));
-}
-
-Statements statements_of(const std::string& policy) {
-  if (policy.empty()) return {};
-  boost::system::error_code error;
-  const boost::json::value document = boost::json::parse(policy, error);
-  const boost::json::value* const found = document.is_object() ? document.get_object().if_contains("Statement") : nullptr;
-  if (found != nullptr && found->is_array()) return found->get_array();
-  Statements one;
-  one.push_back(found != nullptr ? *found : closing_statement("*"));
-  return one;
-}
-
-bool is_denial(const boost::json::value& statement) {
-  const boost::json::value* const effect = statement.is_object() ? statement.get_object().if_contains("Effect") : nullptr;
-  return effect != nullptr && effect->is_string() && effect->get_string() == "Deny";
-}
-
-void add_statement(Statements& statements, const boost::json::value& statement) {
-  if (std::ranges::count(statements, statement) == 0) statements.push_back(statement);
-}
-
-std::string policy_of(Statements statements) {
-  boost::json::object document;
-  document["Version"] = "2012-10-17";
-  document["Statement"] = std::move(statements);
-  return boost::json::serialize(document);
-}
-
 // Statements that are too large for a policy close the bucket instead.
 void set_statements(metadata::Bucket& bucket, Statements statements) {
   std::string policy = statements.empty() ? std::string() : policy_of(std::move(statements));
@@ -103,16 +66,8 @@ void set_statements(metadata::Bucket& bucket, Statements statements) {
 void keep_common_policy(metadata::Bucket& bucket, const metadata::Bucket& later) {
   const std::string policy = content_of(bucket, metadata::DOCUMENT_POLICY);
   const std::string later_policy = content_of(later, metadata::DOCUMENT_POLICY);
-  if (policy == later_policy) return;
-  const Statements later_statements = statements_of(later_policy);
-  Statements kept;
-  for (const boost::json::value& statement : statements_of(policy)) {
-    if (is_denial(statement) || std::ranges::count(later_statements, statement) != 0) add_statement(kept, statement);
-  }
-  for (const boost::json::value& statement : later_statements) {
-    if (is_denial(statement)) add_statement(kept, statement);
-  }
-  set_statements(bucket, std::move(kept));
+  const Statements earlier = statements_of(policy), kept = common_statements(earlier, statements_of(later_policy));
+  if (policy != later_policy && kept != earlier) set_statements(bucket, kept);
 }
 
 // Without them, the ACLs of objects grant nothing either.
@@ -125,15 +80,6 @@ void keep_common_acl(metadata::Bucket& bucket, const metadata::Bucket& later) {
   const std::string acl = content_of(bucket, metadata::DOCUMENT_ACL), later_acl = content_of(later, metadata::DOCUMENT_ACL);
   set_content(bucket, metadata::DOCUMENT_ACL, common_acl(acl, later_acl, bucket.owner()));
   if (content_of(later, metadata::DOCUMENT_OWNERSHIP).empty()) disable_acls(bucket);
-}
-
-void keep_both_blocks(metadata::Bucket& bucket, const metadata::Bucket& later) {
-  const std::string text = content_of(bucket, metadata::DOCUMENT_PUBLIC_ACCESS);
-  const std::string later_text = content_of(later, metadata::DOCUMENT_PUBLIC_ACCESS);
-  if (later_text.empty()) return;
-  gateway::objects::PublicAccessBlock block = *gateway::objects::decode_public_access_block(later_text);
-  if (!text.empty()) block.add(*gateway::objects::decode_public_access_block(text));
-  set_content(bucket, metadata::DOCUMENT_PUBLIC_ACCESS, block.encode());
 }
 
 // An element of a Swift ACL may exclude what another one grants, so a changed ACL goes as a whole.
@@ -167,10 +113,42 @@ void keep_common_roles(Shared& last, const Shared& earlier) {
   }
 }
 
+void add_link_rules(gateway::objects::LinkRules& rules, const gateway::objects::LinkRules& other) {
+  const bool allows_none = std::min(rules.least_role(), other.least_role()) == gateway::objects::ROLE_NONE;
+  rules.set_least_role(allows_none ? gateway::objects::ROLE_NONE : std::max(rules.least_role(), other.least_role()));
+  rules.set_code_required(rules.code_required() || other.code_required());
+  rules.set_no_uploads(rules.no_uploads() || other.no_uploads());
+  if (other.max_days() != 0 && (rules.max_days() == 0 || other.max_days() < rules.max_days()))
+    rules.set_max_days(other.max_days());
+}
+
+// With the later counts and access code, and the limits of both.
+gateway::links::Record common_link(const gateway::links::Record& earlier, gateway::links::Record link) {
+  link.set_bucket(earlier.bucket());
+  link.set_right(std::min(link.right(), earlier.right()));
+  if (link.verifier().empty() && !earlier.verifier().empty()) {
+    link.set_verifier(earlier.verifier());
+    link.set_session_key(earlier.session_key());
+  }
+  const auto least = [](bool has_own, std::uint64_t own, std::uint64_t other) { return has_own ? std::min(own, other) : other; };
+  if (earlier.has_expires_us()) link.set_expires_us(least(link.has_expires_us(), link.expires_us(), earlier.expires_us()));
+  if (earlier.has_max_downloads()) {
+    link.set_max_downloads(least(link.has_max_downloads(), link.max_downloads(), earlier.max_downloads()));
+  }
+  if (earlier.has_max_files()) link.set_max_files(least(link.has_max_files(), link.max_files(), earlier.max_files()));
+  if (earlier.has_max_bytes()) link.set_max_bytes(least(link.has_max_bytes(), link.max_bytes(), earlier.max_bytes()));
+  return link;
+}
+
 void keep_common_members(metadata::Bucket& bucket, const metadata::Bucket& later) {
   const auto earlier = parsed_content<Members>(bucket, metadata::DOCUMENT_MEMBERS);
   auto kept = parsed_content<Members>(later, metadata::DOCUMENT_MEMBERS);
+  kept.set_title(earlier.title());
   keep_common_roles(kept, earlier);
+  if (earlier.has_link_rules()) {
+    if (!kept.has_link_rules()) *kept.mutable_link_rules() = earlier.link_rules();
+    add_link_rules(*kept.mutable_link_rules(), earlier.link_rules());
+  }
   for (gateway::objects::Share& share : std::exchange(*kept.mutable_shares(), {})) {
     const auto was = std::ranges::find(earlier.shares(), share.node(), &gateway::objects::Share::node);
     if (was == earlier.shares().end()) continue;
@@ -178,6 +156,11 @@ void keep_common_members(metadata::Bucket& bucket, const metadata::Bucket& later
     if (!share.members().empty()) *kept.add_shares() = std::move(share);
   }
   set_content(bucket, metadata::DOCUMENT_MEMBERS, kept.SerializeAsString());
+}
+
+std::string name_of_role(gateway::objects::Role role) {
+  const std::string name = gateway::objects::Role_Name(role);
+  return to_lower(name.substr(name.find('_') + 1));
 }
 
 std::string describe_member(const Member& member, const gateway::iam::TenantView* tenant) {
@@ -188,49 +171,19 @@ std::string describe_member(const Member& member, const gateway::iam::TenantView
       if (group->id() == member.id()) name = "the group " + group->name();
     }
   }
-  const std::string role = gateway::objects::Role_Name(member.role());
-  return fmt::format("{} as {}", name, to_lower(role.substr(role.find('_') + 1)));
+  return fmt::format("{} as {}", name, name_of_role(member.role()));
 }
 
-// Of a user, or of a tenant's root.
-template <class Holder>
-void keep_common_keys(Holder& holder, const Holder& later, std::vector<std::string>& notes) {
-  for (gateway::iam::AccessKey& key : *holder.mutable_keys()) {
-    const auto kept = std::ranges::find(later.keys(), key.id(), &gateway::iam::AccessKey::id);
-    const bool is_kept =
-        kept != later.keys().end() && !kept->inactive() && kept->secret() == key.secret() && kept->policy() == key.policy();
-    if (is_kept || key.inactive()) continue;
-    key.set_inactive(true);
-    notes.push_back(fmt::format("the key {} of {} is inactive, as it was revoked or changed later", key.id(), holder.name()));
-  }
-}
-
-void keep_common_tenant(gateway::iam::Tenant& tenant, const gateway::iam::Tenant& later, std::vector<std::string>& notes) {
-  keep_common_keys(tenant, later, notes);
-  for (gateway::iam::AdminKey& key : std::exchange(*tenant.mutable_admin_keys(), {})) {
-    const auto is_same = [&key](const gateway::iam::AdminKey& kept) { return kept.key().id() == key.key().id(); };
-    if (std::ranges::any_of(later.admin_keys(), is_same)) {
-      *tenant.add_admin_keys() = std::move(key);
-    } else {
-      notes.push_back(fmt::format("the admin key {} is left out, as it was revoked later", key.name()));
-    }
-  }
-}
-
-void keep_common_user(gateway::iam::User& user, const gateway::iam::User& later, std::vector<std::string>& notes) {
-  if (!user.disabled() && (later.id() != user.id() || later.disabled())) {
-    user.set_disabled(true);
-    notes.push_back(fmt::format("the user {} is disabled, as it was disabled or deleted later", user.name()));
-  }
-  if (later.id() != user.id()) return;
-  keep_common_keys(user, later, notes);
-  // A binding that was corrected must not let the other person in again.
-  user.set_external_id(later.external_id());
-  user.clear_openid();
-  if (later.has_openid()) (*user.mutable_openid() = later.openid()).clear_refresh_token();
-  if (user.has_password() && user.password().verifier() != later.password().verifier()) {
-    user.clear_password();
-    notes.push_back(fmt::format("the user {} needs a new password, as it was changed later", user.name()));
+// Of a disk or a share, which `where` names.
+template <class Shared>
+void describe_lost_roles(const Shared& earlier, const Shared& kept, const std::string& where, const SavedAccounts& accounts,
+                         std::vector<std::string>& out) {
+  for (const Member& member : earlier.members()) {
+    const auto now = std::ranges::find(kept.members(), member.id(), &Member::id);
+    const std::string who = accounts.label_of_id(member.id());
+    if (who.empty() || (now != kept.members().end() && now->role() >= member.role())) continue;
+    out.push_back(
+        fmt::format("{} is no longer {} of {}. To undo: gabion admin disk share", who, name_of_role(member.role()), where));
   }
 }
 
@@ -244,45 +197,76 @@ std::string common_acl(std::string_view one, std::string_view other, std::string
   return acl.grants.empty() || acl.is_private_to(owner) ? std::string() : acl.encode();
 }
 
+std::string both_blocks(std::string_view one, std::string_view other) {
+  if (other.empty() || one == other) return std::string(one);
+  gateway::objects::PublicAccessBlock block = *gateway::objects::decode_public_access_block(other);
+  if (!one.empty()) block.add(*gateway::objects::decode_public_access_block(one));
+  return block.encode();
+}
+
 void keep_common_rights(metadata::Bucket& bucket, const metadata::Bucket& later) {
   keep_common_policy(bucket, later);
   keep_common_acl(bucket, later);
-  keep_both_blocks(bucket, later);
+  set_content(
+      bucket, metadata::DOCUMENT_PUBLIC_ACCESS,
+      both_blocks(content_of(bucket, metadata::DOCUMENT_PUBLIC_ACCESS), content_of(later, metadata::DOCUMENT_PUBLIC_ACCESS)));
   keep_common_swift_grants(bucket, parsed_content<Container>(later, metadata::DOCUMENT_SWIFT));
   keep_common_members(bucket, later);
 }
 
-void keep_common_links(Snapshot& snapshot, const Snapshot& later, std::uint64_t disk) {
-  gateway::links::Record link;
-  std::set<std::string> earlier;
-  for (std::string& saved : std::exchange(*snapshot.mutable_links(), {})) {
-    if (link.ParseFromString(saved) && link.bucket() == disk) {
-      earlier.insert(link.id());
-    } else {
-      snapshot.add_links(std::move(saved));
-    }
+std::vector<std::string> describe_lost_rights(const metadata::Bucket& earlier, const metadata::Bucket& kept,
+                                              const SavedAccounts& accounts) {
+  std::vector<std::string> out;
+  const std::string label = fmt::format("the {} {}", metadata::is_disk(earlier.id()) ? "disk" : "bucket", earlier.name());
+  const auto differs = [&](metadata::DocumentKind kind) { return content_of(earlier, kind) != content_of(kept, kind); };
+  if (differs(metadata::DOCUMENT_POLICY)) {
+    const std::string policy = content_of(earlier, metadata::DOCUMENT_POLICY);
+    out.push_back(
+        fmt::format("the policy of {} keeps its later restrictions. It was: {}", label, policy.empty() ? "none" : policy));
   }
-  for (const std::string& saved : later.links()) {
-    if (link.ParseFromString(saved) && earlier.contains(link.id())) snapshot.add_links(saved);
+  if (differs(metadata::DOCUMENT_OWNERSHIP)) {
+    out.push_back(fmt::format("the ACLs of {} are disabled", label));
+  } else if (differs(metadata::DOCUMENT_ACL)) {
+    out.push_back(fmt::format("the ACL of {} lacks the grants that were removed later", label));
   }
+  if (differs(metadata::DOCUMENT_PUBLIC_ACCESS)) out.push_back(fmt::format("{} keeps its later public access block", label));
+  if (differs(metadata::DOCUMENT_SWIFT)) {
+    out.push_back(fmt::format("{} lacks the Swift ACLs, TempURL keys or archive container that were changed later", label));
+  }
+  const auto members = parsed_content<Members>(earlier, metadata::DOCUMENT_MEMBERS);
+  const auto left = parsed_content<Members>(kept, metadata::DOCUMENT_MEMBERS);
+  describe_lost_roles(members, left, label, accounts, out);
+  for (const gateway::objects::Share& share : members.shares()) {
+    const auto now = std::ranges::find(left.shares(), share.node(), &gateway::objects::Share::node);
+    describe_lost_roles(share, now == left.shares().end() ? gateway::objects::Share() : *now,
+                        fmt::format("the share {} on {}", share.label(), label), accounts, out);
+  }
+  if (members.has_link_rules() != left.has_link_rules() ||
+      members.link_rules().SerializeAsString() != left.link_rules().SerializeAsString()) {
+    out.push_back(fmt::format("{} keeps its later rules for links", label));
+  }
+  return out;
 }
 
-std::vector<std::string> keep_common_credentials(Snapshot& snapshot, const Snapshot& later) {
-  std::map<std::string, std::string> values;
-  for (const metadata::Record& record : later.accounts()) values[record.key()] = record.value();
-  std::vector<std::string> notes;
-  for (metadata::Record& record : *snapshot.mutable_accounts()) {
-    const auto reduce = [&]<class Entity>(void (*keep)(Entity&, const Entity&, std::vector<std::string>&)) {
-      Entity entity, last;
-      if (!entity.ParseFromString(record.value()) || !last.ParseFromString(values[record.key()])) return;
-      keep(entity, last, notes);
-      record.set_value(entity.SerializeAsString());
-    };
-    const gateway::iam::RecordName name = gateway::iam::parse_record_name(record.key());
-    if (name.kind == "user") reduce(&keep_common_user);
-    if (name.kind == "tenant") reduce(&keep_common_tenant);
+std::vector<std::string> keep_common_links(Snapshot& snapshot, const Snapshot& later, const std::set<std::uint64_t>& disks) {
+  std::vector<std::string> revoked;
+  if (disks.empty()) return revoked;
+  gateway::links::Record link;
+  std::map<std::string, gateway::links::Record> remaining;
+  for (const std::string& saved : later.links()) {
+    if (link.ParseFromString(saved)) remaining[link.id()] = link;
   }
-  return notes;
+  for (std::string& saved : std::exchange(*snapshot.mutable_links(), {})) {
+    if (!link.ParseFromString(saved) || !disks.contains(link.bucket())) {
+      snapshot.add_links(std::move(saved));
+    } else if (const auto found = remaining.find(link.id()); found != remaining.end()) {
+      snapshot.add_links(common_link(link, found->second).SerializeAsString());
+    } else {
+      revoked.push_back(fmt::format("the share link {} to '{}' on the disk {} is left out. Its creator {} can make a new one",
+                                    link.id(), link.path(), link.disk(), link.creator().name()));
+    }
+  }
+  return revoked;
 }
 
 void close_as_copy(metadata::Bucket& bucket, std::string_view name) {

@@ -324,6 +324,7 @@ task<Result<void>> Run::restore_configuration(const Source& source) {
   add_notes(notes);
   CO_CHECK(co_await restore_accounts(services_, source.then, job_.merges(), notes));
   CO_CHECK(co_await restore_remotes(services_, source.then, notes));
+  CO_CHECK(co_await restore_alarms(services_, source.then));
   add_notes(notes);
   co_return co_await create_keys(services_, source.newest, "", job_.undeletes());
 }

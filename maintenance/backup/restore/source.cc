@@ -18,7 +18,10 @@
 #include "maintenance/backup/restore/jobs.h"
 #include "maintenance/backup/restore/narrowing.h"
 #include "maintenance/backup/restore/rights.h"
+#include "maintenance/backup/restore/saved_accounts.h"
 #include "maintenance/backup/restore/snapshot.h"
+#include "maintenance/remotes/places.h"
+#include "maintenance/remotes/remotes.h"
 
 namespace gabion::backup::restore {
 namespace {
@@ -34,7 +37,7 @@ bool replicates(const metadata::Bucket& bucket) {
 task<Result<Snapshot>> read_snapshot(Source& source, std::optional<WallMicros> at) {
   CO_TRY(repository::Config config, co_await source.repository.config(at));
   if (!config.problem.empty()) {
-    std::string damage = "an older configuration is used, which may lack destruction orders: " + config.problem;
+    std::string damage = "an older configuration is used, which may lack revocations and destruction orders: " + config.problem;
     if (std::ranges::find(source.damage, damage) == source.damage.end()) source.damage.push_back(std::move(damage));
   }
   co_return parse_snapshot(config.content);
@@ -98,34 +101,73 @@ task<Result<WallMicros>> apply_later_rights(Source& source, const Job& job, cons
   }
 }
 
-// The same for a tenant's credentials and for each of its buckets.
-task<Result<void>> apply_later_tenant_rights(Source& source, const Job& job) {
-  const std::string id = tenant_id(source.then, job.tenant());
-  std::map<metadata::BucketId, metadata::Bucket*> pending;
-  for (metadata::Bucket& bucket : *source.then.mutable_buckets()) pending[bucket.id()] = &bucket;
-  std::optional<Snapshot> last;
-  for (std::optional<WallMicros> at; !last || !pending.empty();) {
-    CO_TRY(const repository::Config config, co_await source.repository.config(at));
-    if (config.time_us <= job.at_us() || (at && config.time_us > *at)) break;
-    at = config.time_us - 1;
-    CO_TRY(Snapshot later, parse_snapshot(config.content));
-    if (tenant_id(later, job.tenant()) != id) continue;
-    narrow_to_tenant(later, job.tenant());
-    for (const metadata::Bucket& bucket : later.buckets()) {
-      const auto earlier = pending.extract(bucket.id());
-      if (!earlier) continue;
-      keep_common_rights(*earlier.mapped(), bucket);
-      keep_common_links(source.then, later, bucket.id());
+// Moves the accounts of the tenants in `pending` from `later` to `last`. Returns the tenants that `later` lacks.
+std::set<std::string> take_tenants(const Job& job, Snapshot& later, bool is_newest, std::set<std::string> pending,
+                                   Snapshot& last) {
+  std::set<std::string> lacking = pending;
+  for (metadata::Record& record : *later.mutable_accounts()) {
+    const gateway::iam::RecordName name = gateway::iam::parse_record_name(record.key());
+    if (name.kind == "gone" || !pending.contains(std::string(name.tenant))) continue;
+    lacking.erase(std::string(name.tenant));
+    gateway::iam::Tenant tenant;
+    if (name.kind == "tenant" && tenant.ParseFromString(record.value()) && (!is_newest || tenant.has_deletion())) {
+      tenant.clear_deletion();
+      if (!job.undeletes()) tenant.set_suspended(true);
+      record.set_value(tenant.SerializeAsString());
     }
-    if (!last) last = std::move(later);
+    *last.add_accounts() = std::move(record);
   }
-  if (last) std::ranges::move(keep_common_credentials(source.then, *last), std::back_inserter(source.notes));
-  // What else was changed is reported against the tenant's last state.
-  if (tenant_id(source.newest, job.tenant()) != id) {
-    *source.newest.mutable_accounts() = (last ? *last : source.then).accounts();
-    *source.newest.mutable_buckets() = source.then.buckets();
-    *source.newest.mutable_links() = source.then.links();
+  lacking.erase(std::string(gateway::iam::kDefaultTenant));  // it cannot be deleted
+  return lacking;
+}
+
+// The same for a restore of accounts: each tenant and each bucket is compared with the last snapshot that has it.
+task<Result<void>> apply_later_revocations(Source& source, const Job& job) {
+  const auto report = [&source](std::vector<std::string> sentences) {
+    std::ranges::move(sentences, std::back_inserter(source.revoked));
+  };
+  // A bucket that was deleted and restored has another id, but the same creation time.
+  std::map<std::pair<std::string, WallMicros>, metadata::Bucket*> buckets;
+  for (metadata::Bucket& bucket : *source.then.mutable_buckets()) buckets[{bucket.name(), bucket.created_us()}] = &bucket;
+  std::set<std::string> tenants;
+  for (const metadata::Record& record : source.then.accounts()) {
+    const gateway::iam::RecordName name = gateway::iam::parse_record_name(record.key());
+    if (name.kind != "gone") tenants.emplace(name.tenant);
   }
+  const SavedAccounts accounts(source.then);
+  Snapshot last = source.newest;
+  last.clear_accounts();
+  std::optional<WallMicros> at;
+  while (!at || !tenants.empty() || !buckets.empty()) {
+    CO_TRY(const repository::Config config, co_await source.repository.config(at));
+    if (!at && config.time_us <= job.at_us()) co_return Result<void>();
+    if (at && config.time_us > *at) break;
+    CO_TRY(Snapshot later, parse_snapshot(config.content));
+    std::set<std::uint64_t> disks;
+    for (const metadata::Bucket& bucket : later.buckets()) {
+      const auto found = buckets.extract({bucket.name(), bucket.created_us()});
+      if (!found) continue;
+      const metadata::Bucket earlier = *found.mapped();
+      keep_common_rights(*found.mapped(), bucket);
+      report(describe_lost_rights(earlier, *found.mapped(), accounts));
+      disks.insert(earlier.id());
+    }
+    report(keep_common_links(source.then, later, disks));
+    tenants = take_tenants(job, later, !at, std::move(tenants), last);
+    if (config.time_us <= job.at_us()) break;
+    at = config.time_us - 1;
+  }
+  report(keep_common_credentials(source.then, last));
+  // What a deleted tenant loses is reported against its last state.
+  if (!job.tenant().empty() && tenant_id(source.newest, job.tenant()).empty())
+    source.newest.mutable_accounts()->Swap(last.mutable_accounts());
+  co_return Result<void>();
+}
+
+// Only a cluster that takes the place of a lost one gets its alarms.
+task<Result<void>> limit_alarms(const Services& services, Source& source, const Job& job) {
+  CO_TRY(const bool rehearses, co_await services.remotes.places().ownership().holds().is_rehearsal(services.soon()));
+  if (rehearses || job.merges() || !job.tenant().empty()) source.then.clear_alarms();
   co_return Result<void>();
 }
 
@@ -372,7 +414,10 @@ task<Result<Source>> open_source(const Services& services, const Job& job, std::
     lift_orders_of(job, source, *snapshot);
     source.destroyed.add(*snapshot);
   }
-  if (!job.tenant().empty()) CO_CHECK(co_await apply_later_tenant_rights(source, job));
+  if (job.kind() == KIND_CLUSTER) {
+    CO_CHECK(co_await apply_later_revocations(source, job));
+    CO_CHECK(co_await limit_alarms(services, source, job));
+  }
   if (job.kind() != KIND_CLUSTER || job.merges() || job.undeletes() || !job.tenant().empty()) {
     CO_CHECK(co_await add_live_orders(services, source, job));
   }

@@ -41,7 +41,8 @@ struct Source {
   std::vector<SourceBucket> buckets;  // by name, without those that were destroyed
   std::optional<SourceBucket> usage;  // the usage history, if the job restores it
   std::vector<std::string> damage, notes;
-  std::vector<SavedOrder> lifted;  // orders of this cluster that the job overrides
+  std::vector<std::string> revoked;  // the access that `then` has lost, as it was revoked later
+  std::vector<SavedOrder> lifted;    // orders of this cluster that the job overrides
 };
 
 // Of a drill: all buckets of the newest snapshot.

@@ -78,7 +78,7 @@ struct RestoreList {
 BOOST_DESCRIBE_STRUCT(RestoreList, (), (items))
 
 struct RestoreFinding {
-  std::string what;  // failed, write, delete, omitted or revived
+  std::string what;  // failed, write, delete, omitted, revoked or revived
   std::optional<std::string> bucket, key, version_id, reason;
 };
 BOOST_DESCRIBE_STRUCT(RestoreFinding, (), (what, bucket, key, version_id, reason))

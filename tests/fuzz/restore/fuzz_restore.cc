@@ -8,6 +8,7 @@
 #include "common/exact_date.h"
 #include "maintenance/backup/restore/buckets.h"
 #include "maintenance/backup/restore/destroyed.h"
+#include "maintenance/backup/restore/rights.h"
 #include "maintenance/backup/restore/snapshot.h"
 
 namespace gabion::backup::restore {
@@ -21,6 +22,7 @@ void check_input(std::string_view text) {
     for (metadata::Record& record : *snapshot->mutable_accounts()) {
       (void)convert_account_secrets(record, [](std::string& secret, const std::string& owner) { secret += owner; });
     }
+    keep_common_credentials(*snapshot, Snapshot());
   }
   GABION_CHECK(rename_in_policy(std::string(text), "a", "a") == text, "the same name changes nothing");
   GABION_CHECK(rename_in_policy(std::string(text), "a", "b").size() == text.size(), "only names change");

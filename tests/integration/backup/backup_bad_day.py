@@ -107,11 +107,12 @@ def revoked_credentials(server, *_):
     flush(server)
     admin(server, "tenant", "delete", "revoking", "--with-data", "--confirm", "revoking")
     flush(server)
-    notes = " ".join(restore(server, "--tenant", "revoking", "--at", before, "--undelete", "--yes")["notes"])
+    job = restore(server, "--tenant", "revoking", "--at", before, "--undelete", "--yes")
+    revoked = [each["reason"] for each in job["findings"] if each["what"] == "revoked"]
     check_equal([name for name in names if keys[name].request("GET", "/").ok], ["kept", "reset"], "whose keys work")
     check_equal([office.attempt(name, PASSWORD) for name in ("kept", "reset")], [ACCEPTED, REJECTED], "the old passwords")
-    for words in ("user disabled is disabled", "user deleted is disabled", "of rekeyed is inactive", "user reset needs a new password"):
-        check(words in notes, f"the notes lack {words!r}: {notes}")
+    for words in ("/disabled is disabled", "/deleted is disabled", "/rekeyed is inactive", "/reset needs a new password"):
+        check(any(words in each for each in revoked), f"the findings lack {words!r}: {revoked}")
 
 
 def destroyed_bucket(server, *_):

@@ -43,7 +43,7 @@ def grant_and_revoke(old, repository):
     must(s3.request("DELETE", "/data", [("policy", "")]))
     must(s3.create_bucket("later"))
     flush(old)
-    return before, [key, link, "user default/bob", "password of the user default/ann", "tenant acme", "ann as a member",
+    return before, [key, link, "user default/bob", "default/ann needs a new password", "tenant acme", "ann is no longer editor",
                     "policy of the bucket data"]  # fmt: skip
 
 
@@ -55,13 +55,13 @@ def check_named(job, what, wanted):
 def plans(new, repository, before, revoked):
     latest = json.loads(repository.restore(new, "--dry-run", "--json").stdout)
     always = ["edge cache branch", "invitation or reset link of the user default/guest"]
-    check_named(latest, "revived", [])
+    check_named(latest, "revoked", [])
     check_named(latest, "omitted", always)
     check_equal((latest["space"]["fits"], latest["space"]["neededBytes"] >> 20), ("yes", 1), "the space, with a copy counted once")
     say(repository.restore(new, "--at", before, "--dry-run").stdout)
     for how in ("--dry-run", "--yes"):
         job = json.loads(repository.restore(new, "--at", before, how, "--wait", "--json").stdout)
-        check_named(job, "revived", revoked)
+        check_named(job, "revoked", revoked)
         check_named(job, "omitted", [*always, "user default/late", "bucket later"])
     return job["name"]
 

@@ -57,8 +57,8 @@ def january(server):
     return bills()
 
 
-def revived(job):
-    return sorted(each["reason"].split(":")[0] for each in job["findings"] if each["what"] == "revived")
+def revoked(job):
+    return sorted(each["reason"].split(".")[0] for each in job["findings"] if each["what"] == "revoked")
 
 
 class Provider:
@@ -185,8 +185,8 @@ def body(directory):
     say("a recovery to an earlier time, hours later")
     provider.move_to(5.1, new)
     job = damage_is_named_and_mended(repository, new, at)
-    check_equal(revived(job), ["the admin key leaked", "the write access of the tenant zeta"], "what is revived")
-    check(provider.signs(new, "billing") and provider.signs(new, "leaked"), "an admin key does not sign after the recovery")
+    check_equal(revoked(job), ["the admin key leaked is left out", "the tenant zeta is read-only"], "what stays revoked")
+    check_equal([provider.signs(new, name) for name in ("billing", "leaked")], [True, False], "the admin keys after the recovery")
     check_equal(january(new), bills, "the bills of January")
     check_equal(hours(new, -3, 2), past, "the hours before the loss")
     check_equal(traffic(hours(new, 2, 3)), traffic(last_hour), "the traffic of the last hour")
@@ -199,8 +199,6 @@ def body(directory):
     check(abs(byte_hours(month) - byte_hours(hours(new, 0, 8))) < 0.01, f"the month differs from the sum of its hours: {month}")
 
     say("a second recovery, in the same hour")
-    admin(new, "admin-key", "revoke", "leaked")
-    admin(new, "tenant", "restrict", "zeta")
     second = Repository(directory / "second")
     second.add(new)
     past = hours(new, -3, 8)
@@ -208,7 +206,7 @@ def body(directory):
     admin(new, "backup", "verify", "main", "--read", "100%")
     new.kill()
     third = provider.start("third")
-    check_equal(revived(recover(second, third)), [], "what is revived")
+    check_equal(revoked(recover(second, third)), [], "what stays revoked")
     check_equal([provider.signs(third, name) for name in ("billing", "leaked")], [True, False], "the admin keys that sign")
     check_equal(provider.s3(third, "zeta").put("zoo", "more", b"x").status, 403, "an upload of the restricted tenant")
     check_equal(january(third), bills, "the bills of January")

@@ -87,6 +87,71 @@ TEST_CASE("the restore of a tenant leaves out admin keys that were revoked later
   CHECK(tenant.admin_keys(0).key().id() == "KEPT");
 }
 
+TEST_CASE("a restore leaves out LDAP settings that were changed later") {
+  gateway::iam::Tenant tenant;
+  Snapshot then, later;
+  tenant.mutable_ldap()->set_user_filter("(uid=%s)");
+  *then.add_accounts() = record_of(tenant);
+  CHECK(keep_common_credentials(then, Snapshot(then)).empty());
+  tenant.mutable_ldap()->set_user_filter("(&(uid=%s)(ou=staff))");
+  *later.add_accounts() = record_of(tenant);
+  CHECK(keep_common_credentials(then, later).size() == 1);
+  REQUIRE(tenant.ParseFromString(then.accounts(0).value()));
+  CHECK_FALSE(tenant.has_ldap());
+}
+
+gateway::iam::User restored_user(gateway::iam::User earlier, const gateway::iam::User& changed) {
+  Snapshot then, later;
+  then.add_accounts()->set_key(gateway::iam::entity_record("user", "T1", "ann"));
+  *later.add_accounts() = then.accounts(0);
+  then.mutable_accounts(0)->set_value(earlier.SerializeAsString());
+  later.mutable_accounts(0)->set_value(changed.SerializeAsString());
+  keep_common_credentials(then, later);
+  REQUIRE(earlier.ParseFromString(then.accounts(0).value()));
+  return earlier;
+}
+
+TEST_CASE("a user comes back disabled if its later limits cannot be added") {
+  gateway::iam::User earlier;
+  earlier.set_id("AIDA1");
+  earlier.set_name("ann");
+  earlier.mutable_openid()->set_name("ann@example.com");
+  gateway::iam::User later = earlier;
+  later.mutable_openid()->set_id("openid:first sign-in");
+  later.add_tags()->set_key("team");
+  CHECK_FALSE(restored_user(earlier, later).disabled());
+  SECTION("a boundary") { later.set_boundary("arn:aws:iam::aws:policy/AmazonS3ReadOnlyAccess"); }
+  SECTION("another person") { later.mutable_openid()->set_name("eve@example.com"); }
+  SECTION("a tag that a policy uses") {
+    later.add_policies()->set_document(R"({"Statement":{"Effect":"Allow","Resource":"${aws:PrincipalTag/team}"}})");
+  }
+  CHECK(restored_user(earlier, later).disabled());
+}
+
+TEST_CASE("a directory can enable a restored user only if it was the one that disabled it") {
+  gateway::iam::User active, suspended, locked;
+  for (gateway::iam::User* const user : {&active, &suspended, &locked}) {
+    user->set_name("ann");
+    user->set_disabled(user != &active);
+    user->set_disabled_by_directory(user == &suspended);
+  }
+  CHECK(restored_user(active, suspended).disabled_by_directory());
+  CHECK_FALSE(restored_user(suspended, locked).disabled_by_directory());
+  CHECK_FALSE(restored_user(locked, suspended).disabled_by_directory());
+}
+
+TEST_CASE("a restored user is no operator, and gets no reset links, if that was ended later") {
+  gateway::iam::User earlier, later;
+  earlier.set_name("ann");
+  earlier.mutable_contact()->set_confirmed(true);
+  later = earlier;
+  earlier.set_is_operator(true);
+  earlier.mutable_contact()->set_address("lost@example.com");
+  const gateway::iam::User user = restored_user(earlier, later);
+  CHECK_FALSE(user.is_operator());
+  CHECK(user.contact().address().empty());
+}
+
 TEST_CASE("a snapshot of a newer format is refused") {
   Snapshot snapshot;
   snapshot.set_format(kSnapshotFormat + 1);
