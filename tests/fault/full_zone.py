@@ -1,20 +1,24 @@
 """The smallest of three zones fills up. Health warns and shows what still fits, then every protocol rejects uploads and names the
-zone. What was accepted survives another zone, and the advice to lower the rule lets uploads continue."""
+zone. What was accepted survives another zone, and the advice to lower the rule lets uploads continue.
+
+The two large zones begin 85% full of other files. Health must not blame them, as they outlast the small one."""
 
 import contextlib
 import functools
 import os
 import subprocess
 
+from blocklog import Loop, need_loop_devices
 from disk_api import DiskApi
 from health import codes, wait_settled
 from nextcloud_api import App
 from operator_cli import admin, admin_json, joiner, problems, wait_code, wait_status
-from outcome import can_mount, check, check_equal, run_test, say, wait_until
+from outcome import at_end, can_mount, check, check_equal, run_test, say, wait_until
 from protocols import PROTOCOLS
 from server import ROOT, Server, free_port
 
 MIB = 1 << 20
+LARGE_MIB = 64 << 10
 DATA = os.urandom(4 * MIB)
 REASON = b"out of space: zone-c is full, and new data must survive the loss of a zone"
 
@@ -30,11 +34,20 @@ def small_drives(directory, sizes):
         yield points
 
 
+def large_disk(directory):
+    """Sparse. On the host's own disk, health would depend on how full that is."""
+    image = directory / "large.image"
+    subprocess.run(["mkfs.ext4", "-q", "-m0", "-T", "largefile", "-O", "^has_journal", image, f"{LARGE_MIB}m"], check=True)
+    loop = Loop(image, directory / "large", "noinit_itable")
+    at_end.append(loop.close)
+    return loop.point
+
+
 def room(status):
     return status["capacity"]["usableAvailableBytes"]
 
 
-def fill(first):
+def fill(first, promised):
     """Returns the keys that were accepted."""
     client, keys = first.s3(), []
 
@@ -44,8 +57,6 @@ def fill(first):
             keys.append(f"object-{len(keys)}")
         return answer
 
-    status = wait_settled(first, lambda status: status["storageClass"] == "4+2" and status["redundancy"]["rule"]["met"])
-    promised = room(status)
     while len(keys) * len(DATA) < 0.82 * promised:
         check(put().ok, f"only {len(keys)} objects fit into {promised} bytes")
     check("zone-c is nearly full" in problems(wait_code(first, "DOMAIN_NEARLY_FULL"))["DOMAIN_NEARLY_FULL"], "no zone is named")
@@ -87,14 +98,20 @@ def follow_advice(first):
 def body(directory):
     if not can_mount(directory):
         return
+    need_loop_devices()
+    large = large_disk(directory)
+    subprocess.run(["fallocate", "--length", f"{LARGE_MIB * 85 // 100}MiB", large / "other"], check=True)
+    zone_a, zone_b = ([large / zone / f"drive{number}" for number in range(3)] for zone in "ab")
     with small_drives(directory / "small", (260, 300, 400)) as small:
         arguments = ["--cluster-listen", f"127.0.0.1:{free_port()}", "--domain-path", "zone-a"]
-        first = Server(directory / "n1", drives=3, arguments=arguments).start()
-        second = joiner(first, directory / "n2", 3, "--domain-path", "zone-b").start()
+        first = Server(directory / "n1", drives=zone_a, arguments=arguments).start()
+        second = joiner(first, directory / "n2", zone_b, "--domain-path", "zone-b").start()
         joiner(first, directory / "n3", small, "--domain-path", "zone-c").start()
         check(first.s3().create_bucket("data").ok, "cannot create a bucket")
         DiskApi.of(first).create("disk")
-        keys = fill(first)
+        status = wait_settled(first, lambda status: status["storageClass"] == "4+2" and status["redundancy"]["rule"]["met"])
+        (large / "other").unlink()
+        keys = fill(first, room(status))
         say(f"{len(keys)} objects fit")
         rejected_everywhere(first)
         second.kill()

@@ -11,6 +11,7 @@
 #include "common/typed.h"
 #include "ring/full_domains.h"
 #include "ring/goals.h"
+#include "ring/room.h"
 #include "server/admin/health/redundancy.h"
 #include "server/admin/health/room_view.h"
 
@@ -105,8 +106,9 @@ void voters_below_rule(const ClusterView& view, std::vector<Problem>& out) {
 
 double free_share(const DriveView& drive) { return static_cast<double>(drive.available) / static_cast<double>(drive.capacity); }
 
-// Indexed like Ring::drives(). With `nearly`, all drives of a nearly full domain count as full.
-std::vector<ring::DriveSpace> drive_spaces(const ClusterView& view, bool nearly) {
+// Indexed like Ring::drives(). With `nearly`, all drives of a nearly full domain count as full. That excludes a domain
+// which would keep most of its free space, because smaller ones end the uploads first.
+std::vector<ring::DriveSpace> drive_spaces(const ClusterView& view, ring::Spread spread, bool nearly) {
   const ring::Ring& current = view.stored.rings.front();
   const ring::Domains domains(current.drives());
   const auto domain_of = [&](std::size_t drive) {
@@ -126,8 +128,18 @@ std::vector<ring::DriveSpace> drive_spaces(const ClusterView& view, bool nearly)
     if (drive.draining) continue;
     spare[domain_of(index)] += static_cast<double>(drive.available) - kNearlyFullDomainFree * static_cast<double>(drive.capacity);
   }
-  for (std::size_t index = 0; nearly && index < out.size(); ++index) {
-    if (out[index] == ring::DriveSpace::free && spare[domain_of(index)] < 0) out[index] = ring::DriveSpace::full;
+  if (!nearly || std::ranges::none_of(spare, [](const auto& domain) { return domain.second < 0; })) return out;
+  const std::vector<std::uint64_t> free = space_by_drive(view, &DriveView::available);
+  const std::vector<std::uint64_t> left = ring::room(current, spread, free, view.stored.levels.rule).left;
+  std::map<std::size_t, std::uint64_t> free_now, free_at_end;  // by domain
+  for (std::size_t index = 0; index < out.size(); ++index) {
+    free_now[domain_of(index)] += free[index];
+    free_at_end[domain_of(index)] += left[index];
+  }
+  for (std::size_t index = 0; index < out.size(); ++index) {
+    const std::size_t domain = domain_of(index);
+    const bool limits = spare[domain] < 0 && free_at_end[domain] <= free_now[domain] / 2;
+    if (limits && out[index] == ring::DriveSpace::free) out[index] = ring::DriveSpace::full;
   }
   return out;
 }
@@ -161,7 +173,7 @@ bool add_full_domains(const ClusterView& view, const std::string& storage_class,
   const Levels& levels = view.stored.levels;
   const ring::Ring& current = view.stored.rings.front();
   const ring::Spread spread{code.data, code.total()};
-  const std::vector<ring::DriveSpace> spaces = drive_spaces(view, nearly);
+  const std::vector<ring::DriveSpace> spaces = drive_spaces(view, spread, nearly);
   const std::vector<std::string> domains = ring::full_domains(current, levels.rule, spread, spaces);
   if (domains.empty() || !ring::FailureModel(current).of_all_partitions(spread).meets(levels.rule)) return false;
   const std::uint64_t room = room_for(view, code, &DriveView::available);
