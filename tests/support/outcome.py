@@ -95,6 +95,13 @@ def wait_until(condition, seconds, what, step=0.02):
         time.sleep(step)
 
 
+def note_lack_of_space():
+    """Rebuilds and changes of the code leave the last 7% of a drive to uploads, and most tests' drives are on the host's disk."""
+    space = shutil.disk_usage(tempfile.gettempdir())
+    if space.free < space.total // 10:
+        say(f"FAILED: only {100 * space.free // space.total}% of {tempfile.gettempdir()} is free, and the tests need 10%")
+
+
 def run_test(body):
     """Runs body(directory) in a fresh temporary directory, which stays for inspection when a claim fails."""
     directory = Path(tempfile.mkdtemp(prefix="gabion-test-"))
@@ -117,6 +124,7 @@ def run_test(body):
             say(f"CPU time: {sum(os.times()[:4]):.1f} s, with the processes that the script waited for")
     except Failed as failure:
         say(f"kept for inspection: {directory}")
+        note_lack_of_space()
         say(f"FAILED: {failure}")
         sys.exit(1)
     except SystemExit:
