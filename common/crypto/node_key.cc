@@ -7,6 +7,10 @@
 
 namespace gabion {
 
+SecretKey derive_key(const SecretKey& from, std::string_view label) {
+  return *SecretKey::from_raw(hmac_sha256(as_text(from.view()), label));
+}
+
 struct NodeKey::State {
   SecretKey key;
   std::atomic<Rng*> rng{nullptr};  // stored after the key
@@ -22,6 +26,11 @@ void NodeKey::set(const SecretKey& key, Rng& rng) const {
 
 bool NodeKey::is_set() const { return state_->rng != nullptr; }
 
+const SecretKey& NodeKey::secret() const {
+  GABION_CHECK(is_set(), "the node has its key");
+  return state_->key;
+}
+
 std::string NodeKey::new_salt() const {
   GABION_CHECK(is_set(), "the node has its key");
   std::string salt(kSaltBytes, '\0');
@@ -30,8 +39,7 @@ std::string NodeKey::new_salt() const {
 }
 
 SecretKey NodeKey::derive(std::string_view salt, std::string_view purpose) const {
-  GABION_CHECK(is_set(), "the node has its key");
-  return *SecretKey::from_raw(hmac_sha256(as_text(state_->key.view()), std::string(salt).append(purpose)));
+  return derive_key(secret(), std::string(salt).append(purpose));
 }
 
 std::string NodeKey::encrypt(ByteView plain, std::string_view purpose) const {

@@ -11,6 +11,9 @@
 
 namespace gabion {
 
+// HMAC-SHA-256 of the label.
+SecretKey derive_key(const SecretKey& from, std::string_view label);
+
 class NodeKey {
  public:
   static constexpr std::size_t kSaltBytes = 16;
@@ -21,6 +24,7 @@ class NodeKey {
   void set(const SecretKey& key, Rng& rng) const;
   // False: what is written stays plaintext.
   bool is_set() const;
+  const SecretKey& secret() const;  // only if is_set()
 
   // AES-256-GCM under a key for this message alone, so there is no limit to their number. Only if is_set().
   std::string encrypt(ByteView plain, std::string_view purpose) const;

@@ -88,6 +88,7 @@ task<Result<void>> LocalMetadata::start() {
   };
   log.left_behind = options_.left_behind;
   log.keeps_duplicate = [this] { return root_->is_open() && root_->state().has_duplicate(); };
+  log.key = options_.rocks.key;
   log.allow_new = options_.allow_new;
   log.segment_bytes = options_.log_segment_bytes;
   auto mirrored = co_await MirroredLog::open(std::move(log), *options_.rng);

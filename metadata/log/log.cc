@@ -9,6 +9,8 @@
 namespace gabion::metadata {
 namespace {
 
+constexpr std::string_view kLogPurpose = "metadata log";
+
 std::string describe(const Error& error) { return std::string(to_string(error.code)) + ": " + error.message; }
 
 Error stopped() {
@@ -22,7 +24,8 @@ MirroredLog::MirroredLog(const LogOptions& options)
       segment_bytes_(options.segment_bytes),
       can_spare_(options.can_spare),
       left_behind_(options.left_behind),
-      keeps_duplicate_(options.keeps_duplicate) {
+      keeps_duplicate_(options.keeps_duplicate),
+      key_(options.key) {
   for (const LogDrive& drive : options.drives) replicas_.emplace_back(drive, segment_bytes_);
 }
 
@@ -102,7 +105,7 @@ task<Result<void>> MirroredLog::append(const std::vector<std::string>& commands)
     header.index = index++;
     header.epoch = epoch_;
     header.committed = committed_;
-    append_record(batch, id_, header, command);
+    append_record(batch, id_, header, key_.is_set() ? kEncryptedPayload + key_.encrypt(as_bytes(command), kLogPurpose) : command);
   }
   return append_batch(std::move(batch), commands.size());
 }
@@ -317,6 +320,9 @@ task<Result<MirroredLog::Scanned>> MirroredLog::scan(std::uint64_t from) {
   for (const ScannedRecord& record : merged.records) {
     if (record.header.index < from) continue;
     std::string payload = merged.content.substr(record.offset + kRecordHeaderSize, record.payload_size);
+    if (key_.is_set() && payload.starts_with(kEncryptedPayload)) {
+      CO_TRY(payload, key_.decrypt(std::string_view(payload).substr(1), kLogPurpose));
+    }
     scanned.entries.push_back({record.header.index, std::move(payload)});
   }
   co_return scanned;

@@ -14,6 +14,7 @@
 #include <mutex>
 
 #include "common/async.h"
+#include "common/crypto/node_key.h"
 #include "common/disk/drive_calls.h"
 #include "common/rng.h"
 #include "metadata/log/log_merge.h"
@@ -41,6 +42,7 @@ struct LogOptions {
   std::function<task<void>()> left_behind;
   // Whether a replica that is the only one keeps duplicates of its segments. Empty: never.
   std::function<bool()> keeps_duplicate;
+  NodeKey key;  // encrypts the commands
 };
 
 struct LogEntry {
@@ -169,6 +171,7 @@ class MirroredLog {
   const std::function<bool(std::size_t)> can_spare_;
   const std::function<task<void>()> left_behind_;
   const std::function<bool()> keeps_duplicate_;
+  const NodeKey key_;
   std::deque<Replica> replicas_;
   mutable std::mutex status_mutex_;  // of `healthy`, `suspended` and `error`, which only the owner's executor changes
 

@@ -30,6 +30,7 @@ inline constexpr std::size_t kSegmentHeaderSize = 48;
 inline constexpr std::size_t kRecordHeaderSize = 40;
 inline constexpr std::size_t kRecordAlignment = 8;
 inline constexpr std::size_t kRecordPayloadMax = 8 * MiB;
+inline constexpr char kEncryptedPayload = '\xff';  // the first byte; the ciphertext follows
 
 std::string segment_header(const LogId& log, std::uint64_t first_index);
 void append_record(std::string& out, const LogId& log, const RecordHeader& header, std::string_view payload);

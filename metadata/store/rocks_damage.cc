@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "common/log.h"
+#include "common/rocks/encrypted_env.h"
 #include "common/rocks/retrying_env.h"
 #include "metadata/store/rocks_state.h"
 
@@ -17,9 +18,10 @@ constexpr const char* kSuspectFile = "/suspect";
 constexpr std::size_t kTableNameMax = 255;
 
 // Copies that have each been open use the same names for different tables. Empty: it cannot be read.
-std::string table_identity(const std::string& path) {
+std::string table_identity(const std::string& path, const NodeKey& key) {
+  const auto env = encrypted_env(*retrying_env(), key);
   rocksdb::Options options;
-  options.env = retrying_env();
+  options.env = env.get();
   rocksdb::SstFileReader reader(options);
   if (!reader.Open(path).ok()) return {};
   const auto properties = reader.GetTableProperties();
@@ -30,9 +32,10 @@ std::string table_identity(const std::string& path) {
 }  // namespace
 
 // An open store does not read its CURRENT and MANIFEST files. It may replace them meanwhile, hence the second attempt.
-Result<void> RocksStateStorage::verify_manifest(const std::string& path) {
+Result<void> RocksStateStorage::verify_manifest(const std::string& path) const {
+  const auto env = encrypted_env(*retrying_env(), shared_.key());
   rocksdb::DBOptions options;
-  options.env = retrying_env();
+  options.env = env.get();
   std::vector<std::string> families;
   rocksdb::Status status = rocksdb::DB::ListColumnFamilies(options, path, &families);
   if (!status.ok()) status = rocksdb::DB::ListColumnFamilies(options, path, &families);
@@ -42,9 +45,10 @@ Result<void> RocksStateStorage::verify_manifest(const std::string& path) {
 }
 
 // A table that exists but cannot be read counts as damaged. One that is gone does not: compaction may have replaced it.
-Result<void> RocksStateStorage::verify_table(const std::string& path) {
+Result<void> RocksStateStorage::verify_table(const std::string& path) const {
+  const auto env = encrypted_env(*retrying_env(), shared_.key());
   rocksdb::Options options;
-  options.env = retrying_env();
+  options.env = env.get();
   const rocksdb::Status status = rocksdb::VerifySstFileChecksum(options, rocksdb::EnvOptions(), path);
   if (status.ok()) return {};
   std::error_code failure;
@@ -76,15 +80,15 @@ Result<void> RocksStateStorage::restore_damaged_table(std::size_t drive, const C
   Disk& disk = *places_[drive].disk;
   TRY(const std::string name, read_file(disk, root_ + kSuspectFile, kTableNameMax));
   const std::string directory = directory_path(current.directory), table = directory + "/" + name;
-  const std::string arriving = root_ + "/restored", identity = table_identity(full_path(drive, table));
+  const std::string arriving = root_ + "/restored.sst", identity = table_identity(full_path(drive, table), shared_.key());
   for (std::size_t other = 0; other < places_.size() && !identity.empty(); ++other) {
     if (other == drive) continue;
     const auto theirs = load(other);
     if (!theirs || !*theirs) continue;
     (void)disk.remove(arriving);  // what a crash has left
     const bool is_copied = copy_file(other, directory_path((*theirs)->directory) + "/" + name, drive, arriving).has_value();
-    if (!is_copied || !verify_table(full_path(drive, arriving)) || table_identity(full_path(drive, arriving)) != identity)
-      continue;
+    const std::string arrived = full_path(drive, arriving);
+    if (!is_copied || !verify_table(arrived) || table_identity(arrived, shared_.key()) != identity) continue;
     TRY_OK(disk.rename(arriving, table));
     LOG(warn, "metadata", "a damaged table was restored from another drive", field("path", full_path(drive, table)));
     TRY_OK(disk.sync_dir(directory));

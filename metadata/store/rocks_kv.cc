@@ -19,11 +19,13 @@
 #include "common/check.h"
 #include "common/rocks/defaults.h"
 #include "common/rocks/deferring_env.h"
+#include "common/rocks/encrypted_env.h"
 #include "common/rocks/info_log.h"
 #include "common/rocks/pooled_env.h"
 #include "common/rocks/status.h"
 #include "metadata/state/bound_rows.h"
 #include "metadata/state/keys.h"
+#include "metadata/store/plaintext.h"
 #include "metadata/store/rocks_calls.h"
 
 namespace gabion::metadata {
@@ -298,7 +300,8 @@ Result<std::unique_ptr<RocksKv>> RocksKv::open(const std::string& path, const Ro
   rocksdb::DB* db = nullptr;
   rocksdb::DBOptions settings = db_options(memory.options_);
   auto files = std::make_unique<DeferringEnv>(*memory.env_, path);
-  settings.env = files->env();
+  auto encrypted = encrypted_env(*files->env(), memory.options_.key);
+  settings.env = encrypted.get();
   settings.write_buffer_manager = memory.writes_->manager;
   settings.listeners.push_back(std::make_shared<FlushListener>(ballast));
   memory.options_.block_cache.attach(settings);
@@ -308,6 +311,8 @@ Result<std::unique_ptr<RocksKv>> RocksKv::open(const std::string& path, const Ro
   std::unique_ptr<RocksKv> store(new RocksKv());
   store->env_ = memory.env_;
   store->files_ = std::move(files);
+  store->encrypted_ = std::move(encrypted);
+  store->key_ = memory.options_.key;
   store->ballast_ = std::move(ballast);
   store->db_.reset(db);
   GABION_CHECK(handles.size() == kTables, "one column family for each table");
@@ -434,9 +439,11 @@ Result<void> RocksKv::flush_tables() {
 }
 
 Result<void> RocksKv::flush() {
+  const bool encrypts = key_.is_set() && may_have_plaintext_;  // so no flush from before the key outlasts the next line
   TRY_OK(flush_tables());
   if (is_rewrite_due_.exchange(false)) TRY_OK(rewrite_tables());
   if (!has_purge_room()) return {};
+  if (encrypts) TRY_OK(encrypt_some_tables());
   if (records_replaced_.exchange(false)) {
     for (const std::string& rows : {keys::cluster_state(), keys::all_records()}) {
       TRY_OK(rewrite(Table::other, rows, keys::successor(rows)));
@@ -471,6 +478,11 @@ Result<void> RocksKv::rewrite_tables() {
     if (free_bytes() >= stored + kFlushExtra) TRY_OK(rewrite(static_cast<Table>(i), "", ""));
   }
   return {};
+}
+
+Result<void> RocksKv::encrypt_some_tables() {
+  may_have_plaintext_ = rewrite_plaintext_tables(*db_, families_);
+  return write_back();
 }
 
 void RocksKv::purge(Table table, std::vector<std::string> rows) {

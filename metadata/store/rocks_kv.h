@@ -10,6 +10,7 @@
 #include <set>
 #include <string>
 
+#include "common/crypto/node_key.h"
 #include "common/rocks/growing_cache.h"
 #include "metadata/state/kv_store.h"
 #include "metadata/state/row_cache.h"
@@ -40,6 +41,7 @@ struct RocksOptions {
   int open_files = 1024;                      // of each store
   std::size_t table_descriptors = 512;        // of all stores together
   Duration tombstone_interval = std::chrono::seconds(10);
+  NodeKey key;
 
   // What a flush needs at most, and what each metadata drive therefore keeps in reserve.
   std::uint64_t ballast_bytes() const;
@@ -71,7 +73,7 @@ class RocksKv final : public KvStore {
   std::unique_ptr<const KvStore> snapshot() const override;
   Result<void> write(const Changes& changes) override;
   // Nothing is left in the files, either, of records that were erased or replaced before the last flush: they may have wrapped
-  // keys. Only where the drive has kPurgeRoom.
+  // keys. Each flush also encrypts some of the tables from before the node key. Both only where the drive has kPurgeRoom.
   Result<void> flush() override;
   void purge(Table table, std::vector<std::string> rows) override;
   static constexpr std::uint64_t kPurgeRoom = 256 * MiB;
@@ -104,9 +106,13 @@ class RocksKv final : public KvStore {
   std::uint64_t free_bytes() const;
   Result<void> purge_rows();
   Result<void> rewrite_tables();
+  Result<void> encrypt_some_tables();
   Result<void> rewrite(Table table, const std::string& from, const std::string& to);
-  std::shared_ptr<rocksdb::Env> env_;  // outlives db_, like the next
+  std::shared_ptr<rocksdb::Env> env_;  // outlives db_, like the next two
   std::unique_ptr<DeferringEnv> files_;
+  std::unique_ptr<rocksdb::Env> encrypted_;
+  NodeKey key_;
+  std::atomic<bool> may_have_plaintext_{true};
   std::shared_ptr<Ballast> ballast_;
   std::unique_ptr<rocksdb::DB> db_;
   std::shared_ptr<SharedWriteBuffer> writes_;

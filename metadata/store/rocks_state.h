@@ -36,6 +36,7 @@ class RocksDrives {
   const DriveList<Place>& places() const { return places_; }
   const std::shared_ptr<Ballast>& ballast(std::size_t drive) const { return ballast_[drive]; }
   const RocksMemory& memory() const { return memory_; }
+  const NodeKey& key() const { return memory_.options().key; }
   Rng& rng() const { return rng_; }
   void opened(std::size_t drive, std::weak_ptr<RocksKv> store);
   // What the stores that are open on the drive still have to write.
@@ -106,8 +107,8 @@ class RocksStateStorage final : public StateStorage {
   RocksStateStorage(RocksDrives& drives, std::string root);
 
   // Damage (rocks_damage.cc)
-  static Result<void> verify_manifest(const std::string& path);
-  static Result<void> verify_table(const std::string& path);
+  Result<void> verify_manifest(const std::string& path) const;
+  Result<void> verify_table(const std::string& path) const;
   // For a table of the drive's copy, or a link to one. The name of a damaged table is recorded for the next start.
   Result<void> verify_and_record(std::size_t drive, const std::string& directory, const std::string& name);
   bool has_damaged_table(std::size_t drive, const Current& current) const;

@@ -1,7 +1,8 @@
 // States that travel: a checkpoint of the open store whose files are read by another node, the files that come from one, and a
-// state that becomes another group's.
+// state that becomes another group's. Each node has its own key, so files travel as plaintext, within TLS.
 #include "common/check.h"
 #include "common/disk/shortage.h"
+#include "metadata/store/plaintext.h"
 #include "metadata/store/rocks_state.h"
 
 namespace gabion::metadata {
@@ -20,7 +21,7 @@ class RocksStateStorage::Export final : public StateExport {
   Result<void> list() {
     TRY(const auto names, disk().list(directory_));
     for (const std::string& name : names) {
-      TRY(auto file, disk().open(path(name), OpenMode::read));
+      TRY(auto file, open(name));
       TRY(const std::uint64_t size, file->size());
       files_.push_back({name, size});
     }
@@ -32,7 +33,7 @@ class RocksStateStorage::Export final : public StateExport {
   Result<Bytes> read(std::size_t file, std::uint64_t offset, std::size_t length) override {
     const bool begins_table = offset == 0 && files_[file].name.ends_with(".sst");
     if (begins_table) TRY_OK(storage_.verify_and_record(drive_, directory_, files_[file].name));
-    TRY(auto in, disk().open(path(files_[file].name), OpenMode::read));
+    TRY(auto in, open(files_[file].name));
     const Buffer buffer(length);
     TRY(const std::size_t n, in->read(offset, buffer.span(), ReadMode::wait));
     if (n != length) return Error(Errc::corrupt, path(files_[file].name) + " is shorter than it was");
@@ -42,6 +43,9 @@ class RocksStateStorage::Export final : public StateExport {
  private:
   Disk& disk() const { return *storage_.places_[drive_].disk; }
   std::string path(const std::string& name) const { return directory_ + "/" + name; }
+  Result<std::unique_ptr<File>> open(const std::string& name) const {
+    return open_as_plaintext(disk(), path(name), OpenMode::read, storage_.shared_.key());
+  }
 
   RocksStateStorage& storage_;
   const std::size_t drive_;
@@ -111,7 +115,7 @@ class RocksStateStorage::Import final : public StateImport {
   Result<File*> opened(std::size_t file) {
     auto& open = open_[file];
     if (!open) {
-      auto made = disk().open(path(files_[file].name), OpenMode::create);
+      auto made = open_as_plaintext(disk(), path(files_[file].name), OpenMode::create, storage_.shared_.key());
       if (!made) return made.error();
       open = *std::move(made);
     }
