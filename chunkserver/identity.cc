@@ -13,6 +13,7 @@ namespace {
 
 constexpr std::size_t kIdentityBytesMax = 4096;
 constexpr std::string_view kFormatName = "gabion-drive";
+constexpr std::uint32_t kEncryptedFormat = kFormatVersion + 1;
 constexpr std::string_view kCrcName = "crc32c=";
 
 std::string crc_line(std::string_view body) { return fmt::format("{}{:08x}\n", kCrcName, crc32c(0, as_bytes(body))); }
@@ -51,11 +52,26 @@ Result<Identity> from_fields(const std::map<std::string_view, std::string_view>&
                   .metadata = metadata == "yes"};
 }
 
+Result<Identity> read_identity_from(Disk& disk, const char* file) {
+  auto text = read_file(disk, file, kIdentityBytesMax);
+  if (!text && text.error().code == Errc::too_large) return damaged_identity("it is too large");
+  if (!text) return std::move(text).error();
+  return parse_identity(*text);
+}
+
+Result<void> write_twice(Disk& disk, const Identity& identity) {
+  const std::string wanted = encode_identity(identity, true);
+  for (const char* const file : {kIdentityFile, kIdentityCopyFile}) {
+    if (const auto text = read_file(disk, file, kIdentityBytesMax); !text || *text != wanted) TRY_OK(replace_file(disk, file, wanted));
+  }
+  return {};
+}
+
 }  // namespace
 
-std::string encode_identity(const Identity& identity) {
+std::string encode_identity(const Identity& identity, bool is_encrypted) {
   std::string body = fmt::format("{}={}\ncluster={}\ndrive={}\nposition={}\ncreated={}\nmetadata={}\n", kFormatName,
-                                 kFormatVersion, identity.cluster.to_hex(), identity.drive.to_hex(), identity.position,
+                                 is_encrypted ? kEncryptedFormat : kFormatVersion, identity.cluster.to_hex(), identity.drive.to_hex(), identity.position,
                                  identity.created, identity.metadata ? "yes" : "no");
   body += crc_line(body);
   return body;
@@ -71,9 +87,9 @@ Result<Identity> parse_identity(std::string_view text) {
   const auto format = fields.find(kFormatName);
   const auto version = format == fields.end() ? std::nullopt : parse_u64(format->second);
   if (!version || *version == 0) return damaged_identity("it names no format");
-  if (*version > kFormatVersion) {
+  if (*version > kEncryptedFormat) {
     return Error(Errc::invalid, fmt::format("the drive has format {}, this program knows formats up to {}: use a newer gabion",
-                                            *version, kFormatVersion));
+                                            *version, kEncryptedFormat));
   }
   return from_fields(fields);
 }
@@ -94,18 +110,24 @@ Result<void> format_drive(Disk& disk, const Identity& identity) {
 }
 
 Result<void> rewrite_identity(Disk& disk, const Identity& identity) {
+  if (disk.open(kIdentityCopyFile, OpenMode::read)) return write_twice(disk, identity);
   return replace_file(disk, kIdentityFile, encode_identity(identity));
 }
 
+Result<void> mark_encrypted(Disk& disk) {
+  TRY(const Identity identity, read_identity(disk));
+  return write_twice(disk, identity);
+}
+
 Result<Identity> read_identity(Disk& disk) {
-  auto text = read_file(disk, kIdentityFile, kIdentityBytesMax);
-  if (!text && text.error().code == Errc::not_found) {
+  auto identity = read_identity_from(disk, kIdentityFile);
+  if (identity || identity.error().code == Errc::invalid) return identity;
+  if (identity.error().code == Errc::not_found) {
     return Error(Errc::not_found,
                  fmt::format("no identity file {}: not a drive of gabion, or one that was wiped", kIdentityFile));
   }
-  if (!text && text.error().code == Errc::too_large) return damaged_identity("it is too large");
-  if (!text) return std::move(text).error();
-  return parse_identity(*text);
+  auto copy = read_identity_from(disk, kIdentityCopyFile);
+  return copy ? copy : identity;
 }
 
 }  // namespace gabion::chunkserver

@@ -11,6 +11,7 @@
 namespace gabion::chunkserver {
 
 inline constexpr char kIdentityFile[] = "gabion.drive";
+inline constexpr char kIdentityCopyFile[] = "gabion.drive.copy";  // from level 6 on; read if the other cannot be
 
 struct Identity {
   ClusterId cluster;
@@ -28,11 +29,14 @@ Result<void> format_drive(Disk& disk, const Identity& identity);
 // Durable and atomic. Only `metadata` may differ from what the drive has.
 Result<void> rewrite_identity(Disk& disk, const Identity& identity);
 
+// Gives the identity the format that earlier releases refuse, and its copy. Mends either if it is damaged.
+Result<void> mark_encrypted(Disk& disk);
+
 // not_found: the drive was never formatted (or wiped). invalid: a newer format. corrupt: damaged.
 Result<Identity> read_identity(Disk& disk);
 
 // The text forms, for tests of the format.
-std::string encode_identity(const Identity& identity);
+std::string encode_identity(const Identity& identity, bool is_encrypted = false);
 Result<Identity> parse_identity(std::string_view text);
 
 }  // namespace gabion::chunkserver

@@ -40,11 +40,8 @@ void announce(const Config& config, const Storage& storage, const Front& front) 
         field("may_be_lost", storage.profile().parity));
   }
   if (storage.secrets().credentials_on_drives) {
-    LOG(info, "serve", "the root credentials are stored on the drives", field("file", kCredentialsFile),
+    LOG(info, "serve", "the root credentials are stored on the drives; to print them, run: gabion credentials",
         field("access_key", storage.secrets().access_key));
-  }
-  if (storage.secrets().place->where() == MasterKeyPlace::Where::drives) {
-    LOG(info, "serve", "the master key is stored on the drives it protects; set GABION_MASTER_KEY_FILE to store it elsewhere");
   }
   if (const std::size_t connections = descriptor_budget(config).s3.connections; connections < config.connections) {
     LOG(info, "serve", "the open file limit allows fewer connections than limits.connections; raise it (ulimit -n, LimitNOFILE)",
@@ -103,7 +100,10 @@ int run_node(const Config& config, std::function<Result<Loaded>()> reload, gatew
   const Result<void> started = start();
   std::optional<CredentialsNote> note;
   if (started) {
-    note.emplace(config, front->admin_port());
+    // Without the master key, the drives do not open for a command either.
+    const MasterKeyPlace& place = **key_place;
+    const bool lends_key = storage.secrets().credentials_on_drives && place.where() != MasterKeyPlace::Where::drives;
+    note.emplace(config, front->admin_port(), lends_key ? place.node_key() : NodeKey());
     announce(config, storage, *front);
     notify_ready("serving");
     wait_for_stop([&] {

@@ -12,7 +12,7 @@ inline constexpr const char* kZshFrame = R"frame(@zsh_frame@)frame";
 inline constexpr const char* kFishFrame = R"frame(@fish_frame@)frame";
 ]])
 
-gabion_translation_units(units gabion command_words.cc completion.cc help.cc main.cc)
+gabion_translation_units(units gabion command_words.cc completion.cc help.cc main.cc node_commands.cc)
 add_executable(gabion ${units})
 target_link_libraries(gabion PRIVATE commands serve web_bundle)
 if(GABION_JEMALLOC)

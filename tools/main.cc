@@ -20,6 +20,7 @@
 #include "server/config/local_server.h"
 #include "server/config/permission_advice.h"
 #include "server/config/variables.h"
+#include "server/startup/guarded_key.h"
 #include "server/startup/minio_command.h"
 #include "server/config/minio_variables.h"
 #include "server/node.h"
@@ -29,8 +30,11 @@
 #include "tools/command_words.h"
 #include "tools/completion.h"
 #include "tools/help.h"
+#include "tools/node_commands.h"
 
 namespace {
+
+using gabion::serve::with_sudo_advice;
 
 constexpr int kExitUsage = 64;   // EX_USAGE
 constexpr int kExitAdminUsage = 2;  // `gabion admin` has exit codes of its own
@@ -71,11 +75,6 @@ struct ConfigFlags {
 void print_problem(const std::string& text) { fmt::print(stderr, "gabion: {}\n", gabion::printable(text)); }
 
 // For a command that reads the server's files. Not plain sudo: what root creates on the drives, the server cannot open.
-std::string with_sudo_advice(const gabion::Error& error) {
-  if (error.cause().error_number != EACCES) return error.message;
-  return error.message + ". Run this command as the server's user, e.g. with: sudo -u gabion";
-}
-
 void warn_of_variables() {
   for (const auto& unknown : gabion::serve::unknown_variables(environ)) print_problem("warning: " + unknown.warning());
 }
@@ -176,7 +175,8 @@ int recover(ConfigFlags& flags, const std::vector<std::string>& lost, bool confi
                          : with_sudo_advice(loaded.error()));
     return kExitConfig;
   }
-  const auto report = gabion::serve::recover_metadata(loaded->config, lost, confirmed);
+  const auto report = gabion::serve::recover_metadata(loaded->config, lost, confirmed,
+                                                      std::bind_front(gabion::serve::master_keys_for_command, loaded->config));
   if (!report) {
     print_problem(with_sudo_advice(report.error()));
     return EXIT_FAILURE;
@@ -215,7 +215,7 @@ int main(int argc, char** argv) {
       "  gabion serve /srv/gabion                  one drive\n"
       "  gabion serve /mnt/drive{1...6}            six existing directories, 4+2 erasure coding\n"
       "Root credentials: GABION_ROOT_ACCESS_KEY and GABION_ROOT_SECRET_KEY, or their _FILE forms. Otherwise they are\n"
-      "generated, and stored as ACCESS_KEY:SECRET_KEY in line 1 of the file `credentials` on the first drive.\n"
+      "generated, and `gabion credentials` prints them.\n"
       "Every flag has a GABION_ variable and a key in the --config file: see `gabion config show`.");
   serve_command->callback([&] { run = [&] { return serve(serve_flags); }; });
 
@@ -234,6 +234,8 @@ int main(int argc, char** argv) {
   recover_command->add_flag("--yes", confirmed, "accept the losses; without it the command only reports them");
   recover_command->add_option("DRIVE", recover_flags.drives, "the node's data directories");
   recover_command->callback([&] { run = [&] { return recover(recover_flags, lost, confirmed); }; });
+
+  gabion::tools::add_node_commands(app, run);
 
   ConfigFlags config_flags;
   CLI::App* config_command = app.add_subcommand("config", "Inspect the configuration");

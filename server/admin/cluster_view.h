@@ -9,6 +9,7 @@
 
 #include "common/clock.h"
 #include "common/ids.h"
+#include "metadata/cluster/heartbeat.pb.h"
 #include "server/admin/problem.h"
 #include "server/admin/stored_view.h"
 
@@ -50,6 +51,7 @@ struct NodeView {
   bool unreachable = false;           // it runs, but is not `up` because of its broken links
   std::vector<NodeId> cut_from = {};  // peers with which its link is broken, if either end may be at fault
   std::vector<Problem> certificate_problems = {};
+  std::optional<metadata::cluster::DriveExposure> exposure = {};  // absent: it is down, or has not reported yet
 };
 
 struct DriveView {

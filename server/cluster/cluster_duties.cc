@@ -192,6 +192,7 @@ task<Heartbeat> ClusterDuties::report() {
   heartbeat.set_audit_lost(options_.audit == nullptr ? 0 : options_.audit->lost().value());
   heartbeat.set_vault_failing(options_.key_place != nullptr && options_.key_place->vault_failing());
   heartbeat.set_key_missing(options_.key_place != nullptr && options_.key_place->file_lacks_key());
+  if (options_.exposure) *heartbeat.mutable_exposure() = options_.exposure();
   if (options_.certificates != nullptr) {
     for (auto& fault : options_.certificates->faults()) *heartbeat.add_certificate_faults() = std::move(fault);
   }

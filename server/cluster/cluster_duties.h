@@ -52,6 +52,7 @@ class ClusterDuties {
     const gateway::audit::Log* audit = nullptr;  // nullptr: there is none
     const MasterKeyPlace* key_place = nullptr;
     const Certificates* certificates = nullptr;
+    std::function<metadata::cluster::DriveExposure()> exposure = nullptr;
   };
   struct Workers {
     gateway::data::Core& core;

@@ -18,6 +18,7 @@
 #include "server/cluster/minio_folders.h"
 #include "server/cluster/run_marks.h"
 #include "server/keys/audit_key.h"
+#include "server/keys/key_slots.h"
 #include "server/keys/login_pause.h"
 #include "server/keys/secrets.h"
 
@@ -82,7 +83,7 @@ Result<bool> is_unused(Disk& disk) {
   static const std::set<std::string> kOfEveryDrive{kLockFile, chunkserver::kIdentityFile, chunkserver::kIndexDir,
                                                    kMembershipFile, kCompleteFile, kCredentialsFile, kMasterKeyFile,
                                                    kWrappedKeyFile, kKeyNameFile, kAuditKeyFile, kLoginPauseFile, kRunMarkFile,
-                                                   gateway::audit::kFolder, "segments"};
+                                                   gateway::audit::kFolder, "segments", kNodeKeyFile, chunkserver::kIdentityCopyFile};
   TRY(const auto names, disk.list(""));
   for (const std::string& name : names) {
     if (!kOfEveryDrive.contains(name) && !is_harmless_entry(name)) return false;

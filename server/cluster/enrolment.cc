@@ -9,8 +9,10 @@
 #include "chunkserver/identity.h"
 #include "common/async.h"
 #include "common/log.h"
+#include "metadata/level.h"
 #include "server/cluster/cluster_port.h"
 #include "server/cluster/joining.h"
+#include "server/cluster/node_key_opening.h"
 #include "server/cluster/node_marker.h"
 #include "server/cluster/retry.h"
 #include "server/keys/kept_text.h"
@@ -89,6 +91,26 @@ Result<void> check_secrets(const Joined& joined, const Secrets& secrets) {
   return {};
 }
 
+bool has_membership(const std::vector<Disk*>& drives) {
+  return std::ranges::any_of(drives, [](Disk* drive) { return drive->open(kMembershipFile, OpenMode::read).has_value(); });
+}
+
+// A node that joins a cluster whose upgrade is not finished gets its key later, like the others.
+Result<void> create_first_key(const Config& config, erasure::Profile profile, const std::optional<Joined>& joined,
+                              const std::vector<OpenDrive>& drives, MasterKeyPlace& place, Rng& rng) {
+  if (joined && joined->reply.state().level() < metadata::kNewestLevel) return {};
+  const NodeId self{joined ? joined->reply.node() : 1};
+  KeyFacts facts;
+  facts.code = profile;
+  if (joined) add_cluster_facts(facts, joined->reply.state(), self);
+  std::vector<SecretKey> master_keys;
+  if (place.where() == MasterKeyPlace::Where::environment) {
+    TRY(master_keys, place.load({}, {}));
+  }
+  facts.has_master_key = master_keys.empty();
+  return create_node_key(place.node_key(), config, drives, std::move(facts), std::move(master_keys), self, rng);
+}
+
 // The drives of the configuration, and those that were added while the node served.
 Config with_added_drives(const Config& config) {
   std::vector<std::unique_ptr<PosixDisk>> disks;
@@ -100,8 +122,10 @@ Config with_added_drives(const Config& config) {
     pointers.push_back(disks.back().get());
   }
   Config all = config;
-  const auto known = read_membership(pointers);
-  if (!known || !*known) return all;  // what is wrong is said when the drives are opened
+  const FoundSlots slots = FoundSlots::on(pointers);
+  auto added = slots.notes().added_drives();
+  // What is wrong with it is said when the drives are opened.
+  if (const auto known = read_membership(pointers, NodeKey()); !slots.is_in_use() && known && *known) added = (*known)->added_drives();
   std::set<DriveId> listed;
   for (Disk* disk : pointers) {
     if (const auto identity = chunkserver::read_identity(*disk)) listed.insert(identity->drive);
@@ -113,7 +137,7 @@ Config with_added_drives(const Config& config) {
     const auto identity = chunkserver::read_identity(**disk);
     return identity && listed.contains(identity->drive);
   };
-  for (const std::string& path : (*known)->added_drives()) {
+  for (const std::string& path : added) {
     if (std::ranges::count(all.drives, path) == 0 && !is_listed(path)) all.drives.push_back(path);
   }
   return all;
@@ -156,8 +180,7 @@ Result<Enrolled> enrol(const Config& config, erasure::Profile profile, const std
   const ClusterOfNew cluster_of_new = [&](std::optional<ClusterId> begun,
                                           const std::vector<Disk*>& drives) -> Result<ClusterId> {
     TRY_OK(check_node_marker(config, begun));
-    TRY(const auto known, read_membership(drives));
-    if (begun && known) return *begun;
+    if (begun && has_membership(drives)) return *begun;
     if (config.cluster_join.empty()) {
       TRY_OK(check_founder(config));
       if (!begun) TRY_OK(check_outside_other_drives(config.drives));
@@ -174,6 +197,16 @@ Result<Enrolled> enrol(const Config& config, erasure::Profile profile, const std
   };
   TRY(DriveSet set, open_drives(with_added_drives(config), profile, cluster_of_new, clock, rng));
   TRY_OK(check_node_marker(config, set.cluster));
+  const NodeKey& key = place->node_key();
+  if (set.fresh && !has_membership(disks_of(set.drives))) {
+    TRY_OK(create_first_key(config, profile, joined, set.drives, *place, rng));
+  } else {
+    const auto master_keys = [&](const std::vector<Disk*>& drives) -> Result<std::vector<SecretKey>> {
+      TRY(const RootCredentials root, root_from_environment(getenv));
+      return place->load(drives, root);
+    };
+    TRY_OK(open_node_key(key, config, set, getenv, master_keys, rng));
+  }
   Enrolled out;
   out.cluster = set.cluster;
   out.fresh = set.fresh;
@@ -181,7 +214,7 @@ Result<Enrolled> enrol(const Config& config, erasure::Profile profile, const std
   out.unwritable = std::move(set.unwritable);
   out.replacements = std::move(set.replacements);
   out.additions = std::move(set.additions);
-  TRY(auto known, read_membership(disks_of(out.drives)));
+  TRY(auto known, read_membership(disks_of(out.drives), key));
   if (!known && !out.fresh) TRY_OK(check_readable(disks_of(out.drives), kMembershipFile));
   if (joined) {
     // Before the membership is written, so that the next start joins again after a refusal, and gets the secrets again.
@@ -205,7 +238,7 @@ Result<Enrolled> enrol(const Config& config, erasure::Profile profile, const std
     return Error(Errc::invalid, "`gabion recover-metadata` was interrupted on these drives: run it again");
   }
   out.founding = out.fresh && out.membership.certificate().empty();
-  if (out.fresh) TRY_OK(write_membership(disks_of(out.drives), out.membership));
+  if (out.fresh) TRY_OK(write_membership(disks_of(out.drives), key, out.membership));
   if (joined) forget_join_key(disks_of(out.drives));
   if (out.membership.state().nodes_size() < 2 && metadata_disks_of(out.drives).empty()) {
     return Error(Errc::invalid, "none of the metadata drives is present and writable: check that the drives are mounted, and "

@@ -21,7 +21,7 @@ struct Enrolled {
 };
 
 // `profile` decides how many fresh drives hold metadata. `executor` runs what has to be awaited; the caller is not on it.
-// `place`: of the master key; nullptr: as load_secrets() has it.
+// `place`: of the master key. Its node key is set, unless the drives are still to be converted.
 Result<Enrolled> enrol(const Config& config, erasure::Profile profile, const std::function<const char*(const char*)>& getenv,
                        const std::shared_ptr<MasterKeyPlace>& place,
                        const Executor& executor, Clock& clock, Rng& rng);

@@ -14,6 +14,7 @@
 #include "server/cluster/authority_change.h"
 #include "server/cluster/retry.h"
 #include "server/config/addresses.h"
+#include "server/keys/doubled_file.h"
 
 namespace gabion::serve {
 namespace {
@@ -108,7 +109,7 @@ Result<JoinKey> keep_join_key(const std::vector<Disk*>& drives) {
 
 void forget_join_key(const std::vector<Disk*>& drives) {
   for (Disk* drive : drives) {
-    if (read_file(*drive, kJoinKeyFile, kJoinKeyMax)) (void)drive->remove(kJoinKeyFile);
+    if (read_file(*drive, kJoinKeyFile, kJoinKeyMax)) (void)erase_after(*drive, kJoinKeyFile, [drive] { return drive->remove(kJoinKeyFile); });
   }
 }
 
@@ -213,6 +214,7 @@ task<Result<JoinReply>> JoinService::admit(Context ctx, JoinRequest request) {
   // Where the others are is all that it needs for now, and all that fits in an answer to a stranger; the version is that of no
   // state, so that it fetches the whole one as soon as it can.
   reply.mutable_state()->set_cluster_id(committed.state.cluster_id());
+  reply.mutable_state()->set_level(committed.state.level());
   reply.mutable_state()->mutable_nodes()->Swap(committed.state.mutable_nodes());
   co_return reply;
 }

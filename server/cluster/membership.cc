@@ -6,6 +6,7 @@
 
 #include "common/crypto/crc.h"
 #include "common/log.h"
+#include "server/keys/small_file.h"
 
 namespace gabion::serve {
 namespace {
@@ -36,10 +37,10 @@ std::optional<Membership> decode(std::string_view content) {
 
 }  // namespace
 
-Result<std::optional<Membership>> read_membership(const std::vector<Disk*>& drives) {
+Result<std::optional<Membership>> read_membership(const std::vector<Disk*>& drives, const NodeKey& key) {
   std::optional<Membership> newest;
   for (Disk* drive : drives) {
-    const auto content = read_file(*drive, kMembershipFile, kMembershipMax);
+    const auto content = read_small_file(*drive, kMembershipFile, key, kMembershipMax);
     if (!content) continue;
     auto membership = decode(*content);
     if (!membership) continue;
@@ -52,12 +53,12 @@ Result<std::optional<Membership>> read_membership(const std::vector<Disk*>& driv
   return newest;
 }
 
-Result<void> write_membership(const std::vector<Disk*>& drives, const Membership& membership) {
+Result<void> write_membership(const std::vector<Disk*>& drives, const NodeKey& key, const Membership& membership) {
   const std::string content = encode(membership);
   Result<void> last = Error(Errc::unavailable, "cannot store this node's membership on any drive");
   bool written = false;
   for (Disk* drive : drives) {
-    if (auto done = replace_file(*drive, kMembershipFile, content); done) {
+    if (auto done = write_small_file(*drive, kMembershipFile, key, content); done) {
       written = true;
     } else {
       LOG(warn, "serve", "cannot write the membership to a drive", field("error", done.error().message));

@@ -6,6 +6,7 @@
 #include <optional>
 #include <vector>
 
+#include "common/crypto/node_key.h"
 #include "common/disk/disk.h"
 #include "common/ids.h"
 #include "common/net/mutual_tls.h"
@@ -18,10 +19,10 @@ inline constexpr const char* kMembershipFile = "membership";
 
 // The copy with the newest state among the sound ones; nullopt when no drive has any. invalid when drives of two nodes are
 // given together: a node that took the other's number for its own would vote in its name.
-Result<std::optional<Membership>> read_membership(const std::vector<Disk*>& drives);
+Result<std::optional<Membership>> read_membership(const std::vector<Disk*>& drives, const NodeKey& key);
 
 // Succeeds when at least one drive took it; the others are logged.
-Result<void> write_membership(const std::vector<Disk*>& drives, const Membership& membership);
+Result<void> write_membership(const std::vector<Disk*>& drives, const NodeKey& key, const Membership& membership);
 
 inline net::NodeCredentials credentials_of(const Membership& membership) {
   return {.authority = membership.authority(), .certificate = membership.certificate(), .key = membership.key()};

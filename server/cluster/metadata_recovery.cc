@@ -201,7 +201,7 @@ void fence_nodes(ClusterState& state, const std::set<NodeId>& lost) {
 
 class MetadataRecovery {
  public:
-  explicit MetadataRecovery(const Config& config) : config_(config) {}
+  MetadataRecovery(const Config& config, LoadMasterKeys master_keys) : config_(config), master_keys_(std::move(master_keys)) {}
   // Before destruction.
   void stop() { wait(port_.stop(Duration::zero())); }
 
@@ -234,16 +234,16 @@ class MetadataRecovery {
   Result<void> carry_out() {
     membership_.set_recovering(true);
     fence_nodes(*membership_.mutable_state(), lost_);
-    TRY_OK(write_membership(drives_.disks(), membership_));
+    TRY_OK(write_membership(drives_.disks(), key_, membership_));
     port_.set_peers(membership_.state());
     TRY_OK(force_members());
-    NodeMetadata metadata({config_, port_, drives_, worker_.executor(), readers_.executor(), clock_, rng_, registry_});
+    NodeMetadata metadata({config_, port_, drives_, worker_.executor(), readers_.executor(), clock_, rng_, registry_, key_});
     TRY_OK(metadata.open_member(node_of(membership_), cluster_, NodeMetadata::Start::restart));
     const Result<void> continued = wait(continue_groups(*metadata.member()));
     wait(metadata.stop());
     TRY_OK(continued);
     membership_.set_recovering(false);
-    return write_membership(drives_.disks(), membership_);
+    return write_membership(drives_.disks(), key_, membership_);
   }
 
  private:
@@ -254,7 +254,8 @@ class MetadataRecovery {
 
   Result<void> open() {
     TRY(DriveSet set, reopen_drives(config_, clock_, rng_));
-    TRY(auto known, read_membership(disks_of(set.drives)));
+    TRY_OK(open_node_key(key_, config_, set, [](const char* name) { return std::getenv(name); }, master_keys_, rng_));
+    TRY(auto known, read_membership(disks_of(set.drives), key_));
     if (!known || !known->metadata()) return Error(Errc::invalid, "these drives are not those of a metadata node");
     if (known->fenced()) return Error(Errc::denied, fmt::format("this node {}", kFencedSuffix));
     if (known->certificate().empty()) return Error(Errc::invalid, "this node is standalone, so there is nothing to recover");
@@ -336,6 +337,7 @@ class MetadataRecovery {
 
   Result<std::unique_ptr<metadata::MirroredLog>> open_log() {
     metadata::LogOptions options;
+    options.key = key_;
     for (const auto& drive : drives_.all()) {
       if (drive->open.identity.metadata) options.drives.emplace_back(drive->id(), drive->open.disk.get(), drive->log->executor());
     }
@@ -353,7 +355,7 @@ class MetadataRecovery {
     if (metadata::merged_groups(membership_.state()) == 0) return {};
     MetricsRegistry registry;
     ClusterPort isolated({network_.executor()}, {worker_.executor()}, clock_, registry);
-    NodeMetadata metadata({config_, isolated, drives_, worker_.executor(), readers_.executor(), clock_, rng_, registry});
+    NodeMetadata metadata({config_, isolated, drives_, worker_.executor(), readers_.executor(), clock_, rng_, registry, key_});
     TRY_OK(metadata.open_member(node_of(membership_), cluster_, NodeMetadata::Start::restart));
     Result<void> checked;
     for (const LoggedGroup& group : groups) {
@@ -423,8 +425,10 @@ class MetadataRecovery {
   }
 
   const Config& config_;
+  const LoadMasterKeys master_keys_;
   RealClock clock_;
   SystemRng rng_;
+  NodeKey key_;
   MetricsRegistry registry_;
   IoThread worker_{"recovery"};
   IoThread readers_{"readers"};
@@ -455,8 +459,8 @@ task<Result<void>> announce_recovery(metadata::Metadata& metadata, ClusterState 
   co_return Result<void>();
 }
 
-Result<std::string> recover_metadata(const Config& config, const std::vector<std::string>& lost, bool confirmed) {
-  MetadataRecovery recovery(config);
+Result<std::string> recover_metadata(const Config& config, const std::vector<std::string>& lost, bool confirmed, LoadMasterKeys master_keys) {
+  MetadataRecovery recovery(config, std::move(master_keys));
   Result<std::string> report = recovery.check(lost);
   const Result<void> done = report && confirmed ? recovery.carry_out() : Result<void>();
   recovery.stop();

@@ -7,6 +7,7 @@
 
 #include "common/result.h"
 #include "common/task.h"
+#include "server/cluster/node_key_opening.h"
 #include "server/config/config.h"
 
 namespace gabion::metadata {
@@ -17,7 +18,7 @@ class Metadata;
 namespace gabion::serve {
 
 // `lost` are node names such as "n2". Without `confirmed` nothing changes. Returns the report for the operator. Blocks.
-Result<std::string> recover_metadata(const Config& config, const std::vector<std::string>& lost, bool confirmed);
+Result<std::string> recover_metadata(const Config& config, const std::vector<std::string>& lost, bool confirmed, LoadMasterKeys master_keys);
 
 class Membership;
 

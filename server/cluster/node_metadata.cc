@@ -89,6 +89,7 @@ Result<void> NodeMetadata::open_member(NodeId self, const ClusterId& cluster, St
   options.placement_of = [this](metadata::GroupId group) { return range_of(group); };
   options.is_confirmed_by = options_.is_confirmed_by;
   options.allow_new = start != Start::restart;
+  options.rocks.key = options_.key;
   options.rocks.block_cache = block_cache_;
   options.rocks.write_buffer_bytes = options_.config.metadata_write_buffer_bytes;
   options.entry_memory_bytes = options_.config.raft_entry_bytes;

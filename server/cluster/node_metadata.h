@@ -31,6 +31,7 @@ class NodeMetadata {
     Clock& clock;
     Rng& rng;
     MetricsRegistry& registry;
+    NodeKey key;
     std::function<bool(NodeId)> is_confirmed_by = nullptr;  // as in RaftNodeOptions
     std::function<task<void>()> left_behind = nullptr;      // as in LogOptions
   };

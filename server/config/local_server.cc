@@ -26,6 +26,8 @@
 #include "server/config/minio_variables.h"
 #include "server/keys/environment.h"
 #include "server/keys/kept_text.h"
+#include "server/keys/opened_drives.h"
+#include "server/keys/recovery_code.h"
 #include "server/keys/secrets.h"
 
 namespace gabion::serve {
@@ -36,8 +38,9 @@ using KeyPair = std::pair<std::string, std::string>;
 
 constexpr std::size_t kEnvironmentFileMax = 1 * MiB;
 constexpr const char* kNotedDrive = "DRIVE";
+constexpr const char* kNotedKey = "NODE_KEY";
 
-std::string note_path(std::uint16_t port) { return fmt::format("/dev/shm/gabion-credentials-{}-{}", ::geteuid(), port); }
+std::string note_path(uid_t user, std::uint16_t port) { return fmt::format("/dev/shm/gabion-credentials-{}-{}", user, port); }
 
 Result<FileVariables> read_environment_file(const std::string& path) {
   const auto text = read_text_file(path, kEnvironmentFileMax);
@@ -107,42 +110,42 @@ std::vector<std::string> configured_pins(const Config& config) {
   return pins;
 }
 
-bool was_formatted(const std::string& drive) {
-  return ::access(fmt::format("{}/{}", drive, chunkserver::kIdentityFile).c_str(), F_OK) == 0 || errno != ENOENT;
+bool may_have(const std::string& drive, std::string_view file) {
+  return ::access(fmt::format("{}/{}", drive, file).c_str(), F_OK) == 0 || errno != ENOENT;
 }
 
-Result<KeyPair> find_credentials(const FileVariables& variables, const std::vector<std::string>& drives) {
-  TRY(const auto access, secret_from_environment("GABION_ROOT_ACCESS_KEY", lookup_in(variables)));
-  TRY(const auto secret, secret_from_environment("GABION_ROOT_SECRET_KEY", lookup_in(variables)));
-  if (access && secret) return KeyPair(*access, *secret);
-  Error failure(Errc::not_found, "the drives have no credentials");
-  for (const std::string& path : drives) {
-    const auto drive = PosixDisk::open_root(path);
-    const auto readable = drive ? check_readable({drive->get()}, kCredentialsFile) : Result<void>(drive.error());
-    if (!readable && readable.error().code != Errc::not_found) failure = readable.error();
-    const std::string kept = readable ? read_kept({drive->get()}, kCredentialsFile).value_or("") : "";
-    const std::size_t colon = kept.find(':');
-    if (colon != std::string::npos) return KeyPair(kept.substr(0, colon), kept.substr(colon + 1));
-  }
-  if (!drives.empty() && std::ranges::none_of(drives, was_formatted)) {
-    return Error(Errc::conflict, fmt::format("the server has never run, or its drives are not mounted: {} is no drive yet. "
-                                             "Start the server, e.g. with: sudo systemctl start gabion",
-                                             drives.front()));
-  }
-  return failure;
+bool was_formatted(const std::string& drive) { return may_have(drive, chunkserver::kIdentityFile); }
+
+Result<KeyPair> placeholder_if_sealed(Result<KeyPair> keys) {
+  return !keys && keys.error().is(kNeedsMasterKey) ? KeyPair("SEALED", "SEALED") : std::move(keys);
 }
 
-// Anybody can create files in /dev/shm, so only one of this user counts.
-Result<KeyPair> noted_credentials(std::uint16_t port) {
+// Anybody can create files in /dev/shm, so only one that belongs to its user counts.
+FileVariables read_note(uid_t user, std::uint16_t port) {
+  const std::string path = note_path(user, port);
   struct stat status{};
-  const bool is_own = ::lstat(note_path(port).c_str(), &status) == 0 && S_ISREG(status.st_mode) && status.st_uid == ::geteuid();
-  if (!is_own) return Error(Errc::not_found, "no server of this user has that port");
-  TRY(const FileVariables noted, read_environment_file(note_path(port)));
-  std::vector<std::string> drives;
-  for (const auto& [name, value] : noted) {
-    if (name == kNotedDrive) drives.push_back(value);
+  if (::lstat(path.c_str(), &status) != 0 || !S_ISREG(status.st_mode) || status.st_uid != user) return {};
+  const auto noted = read_environment_file(path);
+  return noted ? *noted : FileVariables();
+}
+
+LocalNode noted_node(const std::string& config_file, std::uint16_t admin_port) {
+  LocalNode node{config_file.empty() ? read_note(::geteuid(), admin_port) : FileVariables(), {}, admin_port};
+  for (const auto& [name, value] : node.variables) {
+    if (name == kNotedDrive) node.drives.push_back(value);
   }
-  return find_credentials(noted, drives);
+  return node;
+}
+
+Result<LocalNode> configured_node(const std::string& config_file, std::uint16_t admin_port) {
+  const bool is_named = !config_file.empty() || std::getenv("GABION_DRIVES") != nullptr;
+  const std::string file = is_named ? config_file : installed_config();
+  TRY(FileVariables variables, variables_beside(file));
+  auto loaded = load_local(file, variables);
+  if (!loaded) return loaded.error().as(Errc::invalid);
+  TRY(const net::ListenAddress address, listen_address(loaded->config.admin_listen));
+  if (!is_named && address.port != admin_port) return Error(Errc::not_found, "the installed server has another port");
+  return LocalNode{std::move(variables), loaded->config.drives, admin_port};
 }
 
 }  // namespace
@@ -193,27 +196,55 @@ std::optional<std::string> unset_variable_in(std::string_view text) {
   return std::nullopt;
 }
 
-Result<KeyPair> local_credentials(const std::string& config_file, std::uint16_t admin_port) {
-  const bool is_named = !config_file.empty() || std::getenv("GABION_DRIVES") != nullptr;
-  if (config_file.empty()) {
-    auto noted = noted_credentials(admin_port);
-    if (noted || noted.error().code != Errc::not_found) return noted;
+Result<KeyPair> credentials_of(const LocalNode& node) {
+  TRY(const auto access, secret_from_environment("GABION_ROOT_ACCESS_KEY", lookup_in(node.variables)));
+  TRY(const auto secret, secret_from_environment("GABION_ROOT_SECRET_KEY", lookup_in(node.variables)));
+  if (access && secret) return KeyPair(*access, *secret);
+  std::vector<SecretKey> lent;
+  for (const uid_t user : server_users(node.drives)) {
+    const FileVariables noted = read_note(user, node.admin_port);
+    const char* const text = lookup_in(noted)(kNotedKey);
+    if (const auto key = parse_recovery_code(text != nullptr ? text : "")) lent.push_back(*key);
   }
+  const bool has_file = std::ranges::any_of(node.drives, [](const auto& drive) { return may_have(drive, kCredentialsFile); });
+  TRY(const OpenedDrives drives, OpenedDrives::at(has_file ? node.drives : std::vector<std::string>(), lent));
+  const std::string kept = read_kept(drives.disks(), kCredentialsFile, drives.key()).value_or("");
+  if (const std::size_t colon = kept.find(':'); colon != std::string::npos) return KeyPair(kept.substr(0, colon), kept.substr(colon + 1));
+  if (!node.drives.empty() && std::ranges::none_of(node.drives, was_formatted)) {
+    return Error(Errc::conflict, fmt::format("the server has never run, or its drives are not mounted: {} is no drive yet. "
+                                             "Start the server, e.g. with: sudo systemctl start gabion",
+                                             node.drives.front()));
+  }
+  TRY_OK(check_readable(drives.disks(), kCredentialsFile));
+  return Error(Errc::not_found, "the drives have no credentials: the server gets them from its variables");
+}
+
+Result<LocalNode> find_local_node(const std::string& config_file, const std::vector<std::string>& drives) {
+  const auto loaded = load_named_or_installed(config_file);
+  TRY(const net::ListenAddress address, listen_address(loaded ? loaded->config.admin_listen : Config().admin_listen));
+  if (!drives.empty()) {
+    Flags flags;
+    for (const std::string& drive : drives) flags.emplace("drives", drive);
+    TRY(const Loaded given, load({}, flags, [](const char*) -> const char* { return nullptr; }));
+    return LocalNode{{}, given.config.drives, address.port};
+  }
+  LocalNode noted = noted_node(config_file, address.port);
+  return noted.drives.empty() ? configured_node(config_file, address.port) : std::move(noted);
+}
+
+Result<KeyPair> local_credentials(const std::string& config_file, std::uint16_t admin_port) {
   if (config_file.empty()) {
+    auto noted = placeholder_if_sealed(credentials_of(noted_node(config_file, admin_port)));
+    if (noted || noted.error().code != Errc::not_found) return noted;
     TRY(MinioVariables minio, read_minio_variables(environ));
     TRY(const auto root, take_minio_root(minio));
     if (root) return *root;
   }
-  const std::string file = is_named ? config_file : installed_config();
-  TRY(const FileVariables variables, variables_beside(file));
-  auto loaded = load_local(file, variables);
-  if (!loaded) return loaded.error().as(Errc::invalid);
-  TRY(const net::ListenAddress address, listen_address(loaded->config.admin_listen));
-  if (!is_named && address.port != admin_port) return Error(Errc::not_found, "the installed server has another port");
-  return find_credentials(variables, loaded->config.drives);
+  TRY(const LocalNode node, configured_node(config_file, admin_port));
+  return placeholder_if_sealed(credentials_of(node));
 }
 
-CredentialsNote::CredentialsNote(const Config& config, std::uint16_t admin_port) {
+CredentialsNote::CredentialsNote(const Config& config, std::uint16_t admin_port, const NodeKey& key) {
   if (std::getenv("GABION_ROOT_SECRET_KEY") != nullptr) return;
   std::string text;
   const auto add = [&](std::string_view name, const std::string& path) {
@@ -225,7 +256,8 @@ CredentialsNote::CredentialsNote(const Config& config, std::uint16_t admin_port)
     if (const char* file = std::getenv(name)) add(name, file);
   }
   for (const std::string& drive : config.drives) add(kNotedDrive, drive);
-  const std::string path = note_path(admin_port);
+  if (key.is_set()) text += fmt::format("{}={}\n", kNotedKey, recovery_code_of(key.secret()));
+  const std::string path = note_path(::geteuid(), admin_port);
   ::unlink(path.c_str());
   const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
   if (file >= 0) path_ = path;

@@ -36,4 +36,9 @@ std::string with_permission_advice(const Error& error) {
                                 : "or run it as the path's owner (`user:` in a Compose file)");
 }
 
+std::string with_sudo_advice(const Error& error) {
+  if (error.cause().error_number != EACCES) return error.message;
+  return error.message + ". Run this command as the server's user, e.g. with: sudo -u gabion";
+}
+
 }  // namespace gabion::serve

@@ -7,6 +7,7 @@
 
 #include "common/bytes.h"
 #include "common/crypto/crc.h"
+#include "server/keys/small_file.h"
 
 namespace gabion::serve {
 namespace {
@@ -25,8 +26,8 @@ std::string with_checksum(const KeptCopy& copy) {
   return fmt::format("{}\ncrc32c={:08x}\n", lines, crc32c(0, as_bytes(lines)));
 }
 
-std::optional<KeptCopy> read_copy(Disk& drive, const char* file) {
-  const auto content = read_file(drive, file, kFileMax);
+std::optional<KeptCopy> read_copy(Disk& drive, const char* file, const NodeKey& key) {
+  const auto content = read_small_file(drive, file, key, kFileMax);
   if (!content) return std::nullopt;
   KeptCopy copy{content->substr(0, content->find('\n'))};
   if (const auto at = content->find(kGeneration); at != std::string::npos) {
@@ -37,10 +38,10 @@ std::optional<KeptCopy> read_copy(Disk& drive, const char* file) {
 }
 
 // A drive that was away while the text was replaced comes back with the one of before.
-std::optional<KeptCopy> newest_copy(const std::vector<Disk*>& drives, const char* file) {
+std::optional<KeptCopy> newest_copy(const std::vector<Disk*>& drives, const char* file, const NodeKey& key) {
   std::optional<KeptCopy> newest;
   for (Disk* drive : drives) {
-    auto copy = read_copy(*drive, file);
+    auto copy = read_copy(*drive, file, key);
     if (copy && (!newest || copy->generation > newest->generation)) newest = std::move(copy);
   }
   return newest;
@@ -48,8 +49,8 @@ std::optional<KeptCopy> newest_copy(const std::vector<Disk*>& drives, const char
 
 }  // namespace
 
-std::optional<std::string> read_kept(const std::vector<Disk*>& drives, const char* file) {
-  const auto newest = newest_copy(drives, file);
+std::optional<std::string> read_kept(const std::vector<Disk*>& drives, const char* file, const NodeKey& key) {
+  const auto newest = newest_copy(drives, file, key);
   return newest ? std::optional(newest->text) : std::nullopt;
 }
 
@@ -61,26 +62,26 @@ Result<void> check_readable(const std::vector<Disk*>& drives, const char* file) 
   return {};
 }
 
-std::vector<Disk*> agreeing(std::vector<Disk*> drives, const char* file) {
-  const auto newest = read_kept(drives, file);
+std::vector<Disk*> agreeing(std::vector<Disk*> drives, const char* file, const NodeKey& key) {
+  const auto newest = read_kept(drives, file, key);
   std::erase_if(drives, [&](Disk* drive) {
-    const auto copy = read_copy(*drive, file);
+    const auto copy = read_copy(*drive, file, key);
     return copy && copy->text != newest;
   });
   return drives;
 }
 
-Result<void> copy_kept(const std::vector<Disk*>& drives, const char* file, Disk& to) {
-  const auto newest = newest_copy(drives, file);
-  return newest ? replace_file(to, file, with_checksum(*newest)) : Result<void>();
+Result<void> copy_kept(const std::vector<Disk*>& drives, const char* file, const NodeKey& key, Disk& to) {
+  const auto newest = newest_copy(drives, file, key);
+  return newest ? write_small_file(to, file, key, with_checksum(*newest)) : Result<void>();
 }
 
-Result<void> keep_text(const std::vector<Disk*>& drives, const char* file, const std::string& text) {
-  KeptCopy wanted = newest_copy(drives, file).value_or(KeptCopy{text});
+Result<void> keep_text(const std::vector<Disk*>& drives, const char* file, const NodeKey& key, const std::string& text) {
+  KeptCopy wanted = newest_copy(drives, file, key).value_or(KeptCopy{text});
   if (wanted.text != text) wanted = {text, wanted.generation + 1};
   for (Disk* drive : drives) {
-    if (read_copy(*drive, file) == wanted) continue;
-    TRY_OK(replace_file(*drive, file, with_checksum(wanted)));
+    if (read_copy(*drive, file, key) == wanted) continue;
+    TRY_OK(write_small_file(*drive, file, key, with_checksum(wanted)));
   }
   return {};
 }

@@ -35,7 +35,7 @@ std::vector<std::unique_ptr<Disk>> LoginPause::open_drives() const {
 // The text is "LOGIN MINUTES REASON". A drive that was away may have an older one, so the longest pause of this login counts.
 void LoginPause::load() {
   for (const auto& drive : open_drives()) {
-    const std::string text = read_kept({drive.get()}, kLoginPauseFile).value_or("");
+    const std::string text = read_kept({drive.get()}, kLoginPauseFile, NodeKey()).value_or("");
     const std::vector<std::string_view> words = split(text, ' ');
     if (words.size() < 3 || words[0] != login_) continue;
     const std::uint64_t minutes = std::min(parse_u64(words[1]).value_or(0), kSavedMinutesMax);
@@ -52,7 +52,7 @@ void LoginPause::save() {
   if (text == saved_) return;
   saved_ = text;
   for (const auto& drive : open_drives()) {
-    const auto kept = keep_text({drive.get()}, kLoginPauseFile, text);
+    const auto kept = keep_text({drive.get()}, kLoginPauseFile, NodeKey(), text);
     if (!kept) LOG(warn, "serve", "a drive does not record the refused Vault login", field("error", kept.error().message));
   }
 }

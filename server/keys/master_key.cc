@@ -29,7 +29,7 @@ class PlainPlace final : public MasterKeyPlace {
 
   Result<std::vector<SecretKey>> load(const std::vector<Disk*>& drives, const RootCredentials&) override {
     TRY(auto text, from_environment(kVariable, getenv_));
-    const auto kept = read_kept(drives, kMasterKeyFile);
+    const auto kept = read_kept(drives, kMasterKeyFile, node_key());
     if (const auto keys = parse_master_keys(kept.value_or(""))) found_on_drives_ = names_of(*keys);
     if (!text) text = kept;
     if (!text) return std::vector<SecretKey>();
@@ -39,7 +39,7 @@ class PlainPlace final : public MasterKeyPlace {
   Result<void> keep(const std::vector<Disk*>& drives, const std::vector<SecretKey>& keys) override {
     if (file_) return file_->keep(keys);
     TRY(const auto given, from_environment(kVariable, getenv_));
-    if (!given) return keep_text(drives, kMasterKeyFile, text_of(keys));
+    if (!given) return keep_text(drives, kMasterKeyFile, node_key(), text_of(keys));
     const auto known = parse_master_keys(*given);
     if (known && same(*known, keys)) return {};
     return Error(Errc::denied, "GABION_MASTER_KEY is set on this node: update it to the new key");
@@ -105,6 +105,15 @@ std::string names_of(const std::vector<SecretKey>& keys) {
   std::string names;
   for (const SecretKey& key : keys) names += (names.empty() ? "" : " ") + fingerprint(key);
   return names;
+}
+
+Error missing_master_key() {
+  return {Errc::invalid, "the master key is not on any drive: set GABION_MASTER_KEY or GABION_MASTER_KEY_FILE"};
+}
+
+Error wrong_master_key() {
+  return {Errc::invalid, "the master key is not the one this node used before. A rotation leaves the old and the new key beside a "
+                         "key file, as FILE.cluster-*.*"};
 }
 
 void MasterKeyPlace::proven(const std::vector<Disk*>& drives, const std::vector<SecretKey>& keys) {

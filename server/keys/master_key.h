@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "common/crypto/master_keys.h"
+#include "common/crypto/node_key.h"
 #include "common/disk/disk.h"
 #include "common/ids.h"
 
@@ -22,6 +23,9 @@ inline constexpr const char* kKeyNameFile = "master.key.name";  // by which a wr
 Result<std::vector<SecretKey>> parse_master_keys(std::string_view text);
 std::string text_of(const std::vector<SecretKey>& keys);
 std::string names_of(const std::vector<SecretKey>& keys);
+// Why a node does not start.
+Error missing_master_key();
+Error wrong_master_key();
 
 // Of the default tenant's root user, who operates the cluster.
 struct RootCredentials {
@@ -45,8 +49,12 @@ class VaultTransit;
 
 class MasterKeyPlace {
  public:
+  explicit MasterKeyPlace(NodeKey node_key = {}) : node_key_(std::move(node_key)) {}
   virtual ~MasterKeyPlace() = default;
+  // Encrypts what it keeps on the drives. The whole node shares this handle.
+  const NodeKey& node_key() const { return node_key_; }
   // The one that wraps first. Empty: it was never given any. May wait until somebody gives them, who has to be `root`.
+  // That is empty while the credentials are encrypted; then only the right key is accepted, from anybody.
   virtual Result<std::vector<SecretKey>> load(const std::vector<Disk*>& drives, const RootCredentials& root) = 0;
   // So that load() finds them, also on a drive that is new. denied: only an operator can see to that.
   virtual Result<void> keep(const std::vector<Disk*>& drives, const std::vector<SecretKey>& keys) = 0;
@@ -61,6 +69,9 @@ class MasterKeyPlace {
   virtual VaultTransit* vault() const { return nullptr; }
   virtual bool vault_failing() const { return false; }  // see VaultWatch::failing()
   virtual bool file_lacks_key() const { return false; }
+
+ private:
+  const NodeKey node_key_;
 };
 
 // GABION_MASTER_KEY, the file that GABION_MASTER_KEY_FILE names, or else the drives. Only custody() needs their paths.

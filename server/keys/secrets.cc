@@ -24,19 +24,12 @@ std::string random_text(Rng& rng, std::size_t length) {
 
 Result<void> load_credentials(Secrets& secrets, const std::vector<Disk*>& drives, bool create, Rng& rng,
                               const std::function<const char*(const char*)>& getenv) {
-  TRY(const auto access, secret_from_environment("GABION_ROOT_ACCESS_KEY", getenv));
-  TRY(const auto secret, secret_from_environment("GABION_ROOT_SECRET_KEY", getenv));
-  if (access.has_value() != secret.has_value()) {
-    return Error(Errc::invalid, "GABION_ROOT_ACCESS_KEY and GABION_ROOT_SECRET_KEY must be set together");
-  }
-  if (access) {
-    TRY_OK(check_root_credentials(*access, *secret));
-    secrets.access_key = *access;
-    secrets.secret_key = *secret;
-    return {};
-  }
+  TRY(const RootCredentials given, root_from_environment(getenv));
+  secrets.access_key = given.access_key;
+  secrets.secret_key = given.secret_key;
+  if (!given.access_key.empty()) return {};
   secrets.credentials_on_drives = true;
-  auto stored = read_kept(drives, kCredentialsFile);
+  auto stored = read_kept(drives, kCredentialsFile, secrets.place->node_key());
   if (!stored && !create) {
     TRY_OK(check_readable(drives, kCredentialsFile));
     return Error(Errc::invalid, "no root credentials: set GABION_ROOT_ACCESS_KEY and GABION_ROOT_SECRET_KEY");
@@ -47,19 +40,20 @@ Result<void> load_credentials(Secrets& secrets, const std::vector<Disk*>& drives
     return Error(Errc::corrupt, fmt::format("the file '{}' on the drives is damaged", kCredentialsFile));
   secrets.access_key = stored->substr(0, colon);
   secrets.secret_key = stored->substr(colon + 1);
-  return keep_text(drives, kCredentialsFile, *stored);
+  return keep_text(drives, kCredentialsFile, secrets.place->node_key(), *stored);
 }
 
 Result<void> load_master_key(Secrets& secrets, const std::vector<Disk*>& drives, bool create, Rng& rng) {
   TRY(auto keys, secrets.place->load(drives, {secrets.access_key, secrets.secret_key}));
   if (keys.empty() && !create) {
     TRY_OK(check_readable(drives, kMasterKeyFile));
-    return Error(Errc::invalid, "the master key is not on any drive: set GABION_MASTER_KEY or GABION_MASTER_KEY_FILE");
+    return missing_master_key();
   }
   if (keys.empty()) keys.push_back(SecretKey::random(rng));
   secrets.master_key = MasterKeys(keys);
   // Another key on a drive may be the only right one. It stays until this one is proven.
-  return secrets.place->keep(agreeing(agreeing(drives, kMasterKeyFile), kWrappedKeyFile), keys);
+  const NodeKey& key = secrets.place->node_key();
+  return secrets.place->keep(agreeing(agreeing(drives, kMasterKeyFile, key), kWrappedKeyFile, key), keys);
 }
 
 }  // namespace
@@ -68,6 +62,15 @@ Result<void> check_root_credentials(std::string_view access, std::string_view se
   if (access.size() >= 3 && secret.size() >= kSecretKeyMin && access.find_first_of("/= ") == std::string::npos) return {};
   return Error(Errc::invalid, fmt::format("the root access key needs at least 3 characters (none of '/', '=', space), "
                                           "the secret key at least {}", kSecretKeyMin));
+}
+
+Result<RootCredentials> root_from_environment(const std::function<const char*(const char*)>& getenv) {
+  TRY(const auto access, secret_from_environment("GABION_ROOT_ACCESS_KEY", getenv));
+  TRY(const auto secret, secret_from_environment("GABION_ROOT_SECRET_KEY", getenv));
+  if (!access && !secret) return RootCredentials();
+  if (!access || !secret) return Error(Errc::invalid, "GABION_ROOT_ACCESS_KEY and GABION_ROOT_SECRET_KEY must be set together");
+  TRY_OK(check_root_credentials(*access, *secret));
+  return RootCredentials(*access, *secret);
 }
 
 Result<Secrets> load_secrets(const std::vector<Disk*>& drives, bool create, Rng& rng,
@@ -81,34 +84,34 @@ Result<Secrets> load_secrets(const std::vector<Disk*>& drives, bool create, Rng&
 
 Result<void> copy_secrets(Disk& drive, const Secrets& secrets, const std::vector<Disk*>& others) {
   // So that its key counts as newer than that of a drive which was away.
-  if (secrets.place->where() == MasterKeyPlace::Where::drives) TRY_OK(copy_kept(others, kMasterKeyFile, drive));
-  if (secrets.place->vault() != nullptr) TRY_OK(copy_kept(others, kWrappedKeyFile, drive));
+  if (secrets.place->where() == MasterKeyPlace::Where::drives) TRY_OK(copy_kept(others, kMasterKeyFile, secrets.place->node_key(), drive));
+  if (secrets.place->vault() != nullptr) TRY_OK(copy_kept(others, kWrappedKeyFile, secrets.place->node_key(), drive));
   // The cluster may have changed the credentials since the start.
   if (secrets.credentials_on_drives) {
-    TRY_OK(read_kept(others, kCredentialsFile)
-               ? copy_kept(others, kCredentialsFile, drive)
-               : keep_text({&drive}, kCredentialsFile, secrets.access_key + ":" + secrets.secret_key));
+    TRY_OK(read_kept(others, kCredentialsFile, secrets.place->node_key())
+               ? copy_kept(others, kCredentialsFile, secrets.place->node_key(), drive)
+               : keep_text({&drive}, kCredentialsFile, secrets.place->node_key(), secrets.access_key + ":" + secrets.secret_key));
   }
   return secrets.place->keep({&drive}, secrets.master_key.all());
 }
 
 std::vector<Disk*> lacking_master_key(std::vector<Disk*> drives, const Secrets& secrets) {
   const char* const file = key_file_of(secrets);
-  std::erase_if(drives, [file](Disk* drive) { return file == nullptr || read_kept({drive}, file); });
+  std::erase_if(drives, [&](Disk* drive) { return file == nullptr || read_kept({drive}, file, secrets.place->node_key()); });
   return drives;
 }
 
 Result<void> restore_master_key(const std::vector<Disk*>& lacking, const std::vector<Disk*>& drives, const Secrets& secrets) {
-  if (!read_kept(drives, key_file_of(secrets))) return secrets.place->keep(drives, secrets.master_key.all());
-  for (Disk* const drive : lacking) TRY_OK(copy_kept(drives, key_file_of(secrets), *drive));
+  if (!read_kept(drives, key_file_of(secrets), secrets.place->node_key())) return secrets.place->keep(drives, secrets.master_key.all());
+  for (Disk* const drive : lacking) TRY_OK(copy_kept(drives, key_file_of(secrets), secrets.place->node_key(), *drive));
   return {};
 }
 
 Result<void> store_secrets(const std::vector<Disk*>& drives, const RootCredentials& root, const SecretKey& master_key,
                            const std::function<const char*(const char*)>& getenv, std::shared_ptr<MasterKeyPlace> place) {
   TRY(const auto access, from_environment("GABION_ROOT_ACCESS_KEY", getenv));
-  if (!access) TRY_OK(keep_text(drives, kCredentialsFile, root.access_key + ":" + root.secret_key));
   if (!place) place = plain_place(getenv);
+  if (!access) TRY_OK(keep_text(drives, kCredentialsFile, place->node_key(), root.access_key + ":" + root.secret_key));
   return place->where() == MasterKeyPlace::Where::environment ? Result<void>() : place->keep(drives, {master_key});
 }
 

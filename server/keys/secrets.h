@@ -27,6 +27,8 @@ struct Secrets {
 inline constexpr const char* kCredentialsFile = "credentials";
 
 Result<void> check_root_credentials(std::string_view access, std::string_view secret);
+// Empty if the variables are not set.
+Result<RootCredentials> root_from_environment(const std::function<const char*(const char*)>& getenv);
 
 // Reads GABION_ROOT_ACCESS_KEY, GABION_ROOT_SECRET_KEY and GABION_MASTER_KEY (64 hex digits) or the files that their
 // _FILE forms name; what is not given comes from the drives. Only when `create` is set is something new made: a cluster

@@ -4,7 +4,7 @@
 
 namespace gabion::serve {
 
-KeptMembership::KeptMembership(Clock& clock, Executor writes, Disks disks)
+KeptMembership::KeptMembership(Clock& clock, Executor writes, const NodeKey& key, Disks disks)
     : Periodic(clock, {"membership",
                        "cannot save the cluster state on any drive",
                        std::chrono::minutes(1),
@@ -12,6 +12,7 @@ KeptMembership::KeptMembership(Clock& clock, Executor writes, Disks disks)
                        Duration::zero(),
                        log::Level::error}),
       writes_(std::move(writes)),
+      key_(key),
       disks_(std::move(disks)) {}
 
 std::vector<NodeId> KeptMembership::other_nodes() const {
@@ -43,7 +44,7 @@ void KeptMembership::save_soon() {
 }
 
 task<Result<void>> KeptMembership::save() {
-  auto write = [disks = disks_(), record = record_] { return write_membership(disks, record); };
+  auto write = [disks = disks_(), key = key_, record = record_] { return write_membership(disks, key, record); };
   co_return co_await offload(writes_, std::move(write));
 }
 

@@ -12,8 +12,8 @@ namespace gabion::serve {
 class KeptMembership final : public Periodic {
  public:
   using Disks = std::function<std::vector<Disk*>()>;
-  // `writes` may block, and runs one handler at a time.
-  KeptMembership(Clock& clock, Executor writes, Disks disks);
+  // `writes` may block, and runs one handler at a time. `key` outlives it.
+  KeptMembership(Clock& clock, Executor writes, const NodeKey& key, Disks disks);
 
   Membership& record() { return record_; }
   const Membership& record() const { return record_; }
@@ -30,6 +30,7 @@ class KeptMembership final : public Periodic {
   task<Result<void>> step(Context) override;
 
   const Executor writes_;
+  const NodeKey& key_;
   const Disks disks_;
   Membership record_;
   KnownState known_state_;

@@ -8,8 +8,8 @@ namespace gabion::serve {
 
 task<void> KeyCopies::keep_root(std::string access_key, std::string secret_key) {
   if (!node_.secrets.credentials_on_drives) co_return;
-  auto keep = [disks = node_.drives.metadata_disks(), text = access_key + ":" + secret_key] {
-    return keep_text(disks, kCredentialsFile, text);
+  auto keep = [disks = node_.drives.metadata_disks(), key = node_.key, text = access_key + ":" + secret_key] {
+    return keep_text(disks, kCredentialsFile, key, text);
   };
   const Result<void> kept = co_await offload(node_.key_writes, std::move(keep));
   if (!kept) LOG(warn, "serve", "cannot store the new root credentials on the drives", field("error", kept.error().message));
@@ -17,7 +17,7 @@ task<void> KeyCopies::keep_root(std::string access_key, std::string secret_key) 
 
 task<Result<void>> KeyCopies::keep_master_keys(std::vector<SecretKey> keys, bool erases) {
   auto keep = [this, erases, disks = node_.drives.metadata_disks(), keys = std::move(keys)]() -> Result<void> {
-    TRY_OK(wrap_audit_key_anew(disks, MasterKeys(keys), node_.rng));
+    TRY_OK(wrap_audit_key_anew(disks, node_.key, MasterKeys(keys), node_.rng));
     if (erases) TRY_OK(node_.secrets.place->erase_copies_except(keys.front()));
     return node_.secrets.place->keep(disks, keys);
   };

@@ -53,14 +53,14 @@ std::set<DriveId> full_drives_of(const metadata::LocalMetadata& member) {
 }
 
 // A later change of the master key would not reach the drive, so it must not keep the old one.
-Result<void> move_secrets(Disk& from, const std::vector<LocalDrive*>& keepers) {
+Result<void> move_secrets(Disk& from, const std::vector<LocalDrive*>& keepers, const NodeKey& key) {
   std::vector<Disk*> all;
   all.reserve(keepers.size() + 1);
   for (LocalDrive* const keeper : keepers) all.push_back(&keeper->disk);
   all.push_back(&from);
   for (const char* const file : {kCredentialsFile, kMasterKeyFile, kWrappedKeyFile, kKeyNameFile, kAuditKeyFile}) {
-    if (!read_kept(all, file)) continue;
-    for (LocalDrive* const keeper : keepers) TRY_OK(copy_kept(all, file, keeper->disk));
+    if (!read_kept(all, file, key)) continue;
+    for (LocalDrive* const keeper : keepers) TRY_OK(copy_kept(all, file, key, keeper->disk));
     TRY_OK(forget_text({&from}, file));
   }
   return {};
@@ -172,7 +172,7 @@ task<Result<void>> MetadataCopies::add_metadata_drive(LocalDrive& drive) {
   drive.open.is_late = false;
   auto prepare = [&, identity = drive.open.identity]() -> Result<void> {
     TRY_OK(copy_secrets(drive.disk, node_.secrets, others));
-    TRY_OK(copy_kept(others, kAuditKeyFile, drive.disk));
+    TRY_OK(copy_kept(others, kAuditKeyFile, node_.key, drive.disk));
     return identity == before ? Result<void>() : chunkserver::rewrite_identity(drive.disk, identity);
   };
   const Result<void> prepared = co_await offload(node_.key_writes, std::move(prepare));
@@ -190,7 +190,7 @@ task<Result<void>> MetadataCopies::release_data_drive(LocalDrive& drive, std::ve
   CO_CHECK(co_await node_.member()->release_drive(drive.id(), std::move(ids)));
   drive.open.identity.metadata = false;
   auto finish = [&, identity = drive.open.identity]() -> Result<void> {
-    TRY_OK(move_secrets(drive.disk, keepers));
+    TRY_OK(move_secrets(drive.disk, keepers, node_.key));
     return chunkserver::rewrite_identity(drive.disk, identity);
   };
   const Result<void> finished = co_await offload(node_.key_writes, std::move(finish));

@@ -15,7 +15,7 @@ task<Result<DriveId>> open_new_drive(NodeBase& node, OpenDrive drive, bool metad
                others = node.drives.metadata_disks()]() -> Result<void> {
     TRY_OK(make_drive(drive, node.cluster, metadata, node.clock, node.rng));
     if (metadata) TRY_OK(copy_secrets(*drive.disk, node.secrets, others));
-    TRY_OK(write_membership({drive.disk.get()}, membership));
+    TRY_OK(write_membership({drive.disk.get()}, node.key, membership));
     return mark_complete({drive.disk.get()});
   };
   CO_CHECK(co_await offload(node.readers.get_executor(), std::move(make)));
@@ -63,7 +63,7 @@ Result<void> format_dedicated_drives(NodeBase& node, std::vector<OpenDrive> empt
   for (const OpenDrive& drive : empty) TRY_OK(check_as_lasting(drive.path, node.drives.devices()));
   for (OpenDrive& drive : empty) TRY_OK(make_drive(drive, node.cluster, true, node.clock, node.rng));
   node.drives.adopt(std::move(empty));
-  TRY_OK(write_membership(node.drives.disks(), node.membership.record()));
+  TRY_OK(write_membership(node.drives.disks(), node.key, node.membership.record()));
   TRY_OK(load_secrets(node.drives.metadata_disks(), false, node.rng, getenv, node.secrets.place));
   return {};
 }

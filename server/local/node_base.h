@@ -52,7 +52,7 @@ struct NodeBase {
   IoThreads moving{"moving", pool_sizes(config).moving, kMovingNiceness};  // for repair, rebalance and scrub
   IoThread reports{"reports", kMovingNiceness};                            // for usage reports and bills
   LocalDrives drives{config, clock, registry};
-  KeptMembership membership{clock, asio::make_strand(readers.get_executor()), [this] { return drives.disks_up(); }};
+  KeptMembership membership{clock, asio::make_strand(readers.get_executor()), key, [this] { return drives.disks_up(); }};
   std::unique_ptr<NodeAudit> audit = {};  // nullptr: there is no audit log
   ClusterPort port{io, moving.executors(), clock, registry};
   std::unique_ptr<MarkWitnesses> witnesses = {};

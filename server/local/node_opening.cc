@@ -56,13 +56,15 @@ Result<SecretKey> NodeOpening::open_locally(const std::shared_ptr<MasterKeyPlace
                                             std::function<task<void>()> left_behind) {
   NodeBase& node = node_;
   node.clock.judge().doubt();
+  node.key = key_place->node_key();
   TRY_OK(add_running("cluster port", Phase::cluster_port, [&node] { return node.port.stop(std::chrono::seconds(1)); }));
   TRY(const erasure::Profile profile, wanted_profile());
   TRY(Enrolled enrolled, enrol(node.config, profile, getenv_, key_place, node.executor(), node.clock, node.rng));
   std::vector<OpenDrive> unwritable = std::move(enrolled.unwritable);
   TRY_OK(enter(std::move(enrolled)));
   const Membership& membership = node.membership.record();
-  node.marks = std::make_unique<RunMarks>(node.self, node.drives, node.config, node.rng);
+  node.marks = std::make_unique<RunMarks>(
+      RunMarks::Needs{node.cluster, node.self, node.drives, node.config, node.readers.get_executor(), node.clock, node.rng});
   node.port.router().add({rpc::Method::run_mark}, *node.marks);
   node.port.router().add({rpc::Method::known_state}, node.membership.known_state());
   node.membership.known_state().set({node.state(), membership.version()});
@@ -76,8 +78,8 @@ Result<SecretKey> NodeOpening::open_locally(const std::shared_ptr<MasterKeyPlace
     if (membership.metadata()) TRY_OK(choose_metadata_drives(node, getenv_));
   }
   node.drives.adopt(std::move(unwritable));  // the checks above must not rely on them
-  TRY(SecretKey audit_key, load_audit_key(node.drives.metadata_disks(), node.secrets.master_key, node.cluster, node.rng));
-  TRY(node.audit, NodeAudit::open({node.config, node.self, node.cluster, audit_key, node.drives.disks(),
+  TRY(SecretKey audit_key, load_audit_key(node.drives.metadata_disks(), node.key, node.secrets.master_key, node.cluster, node.rng));
+  TRY(node.audit, NodeAudit::open({node.config, node.self, node.cluster, audit_key, node.key, node.drives,
                                    node.readers.get_executor(), node.clock, node.registry}));
   TRY_OK(open_metadata(std::move(left_behind)));
   node.marks->skip_when([&node](const DriveId& drive) { return node.lacks_log(drive); });
@@ -153,7 +155,7 @@ Result<void> NodeOpening::enter(Enrolled enrolled) {
 
 Result<void> NodeOpening::open_metadata(std::function<task<void>()> left_behind) {
   NodeMetadata::Options options{node_.config, node_.port, node_.drives,  node_.executor(), node_.readers.get_executor(),
-                                node_.clock,  node_.rng,  node_.registry};
+                                node_.clock,  node_.rng,  node_.registry, node_.key};
   options.is_confirmed_by = [&base = node_](NodeId node) { return base.witnesses->is_confirmed_by(node); };
   options.left_behind = std::move(left_behind);
   node_.metadata = std::make_unique<NodeMetadata>(options);
@@ -185,11 +187,11 @@ Result<void> NodeOpening::watch_for_fence() {
     }
     return members;
   };
-  const auto end = [disks = node_.drives.disks()](NodeId told_by) {
+  const auto end = [disks = node_.drives.disks(), key = node_.key](NodeId told_by) {
     LOG(error, "serve", fmt::format("stopping: this node {}", kFencedSuffix), field("told_by", to_string(told_by)));
-    if (auto known = read_membership(disks); known && *known) {
+    if (auto known = read_membership(disks, key); known && *known) {
       (*known)->set_fenced(true);
-      (void)write_membership(disks, **known);  // it logs its failures, and the next start asks again
+      (void)write_membership(disks, key, **known);  // it logs its failures, and the next start asks again
     }
     std::_Exit(kExitConfig);
   };

@@ -59,7 +59,7 @@ Result<void> format_replacements(NodeBase& node, std::vector<OpenDrive> replacem
     one.push_back(std::move(replacement));
     node.drives.adopt(std::move(one));
   }
-  TRY_OK(write_membership(node.drives.disks(), node.membership.record()));
+  TRY_OK(write_membership(node.drives.disks(), node.key, node.membership.record()));
   // A second time, as the new drives get copies of what is kept on drives.
   auto copied = load_secrets(node.drives.metadata_disks(), false, node.rng, getenv, node.secrets.place);
   if (!copied) LOG(error, "serve", "secrets were not copied to the new drive", field("error", copied.error().message));

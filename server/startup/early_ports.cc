@@ -2,6 +2,7 @@
 
 #include "common/async.h"
 #include "common/log.h"
+#include "gateway/http/parsed_body.h"
 #include "server/cluster/joining.h"
 #include "server/config/addresses.h"
 
@@ -14,11 +15,27 @@ std::optional<gateway::iam::Credential> EarlyPorts::RootAlone::find(std::string_
                                   gateway::iam::root_of(std::string(gateway::iam::kDefaultTenant))};
 }
 
-EarlyPorts::EarlyPorts(const Options& options, RootCredentials root, AdminAnswers& api, gateway::http::Handler* s3)
+task<void> EarlyPorts::UnsignedFront::handle(gateway::http::Exchange& exchange) {
+  auto body = co_await gateway::http::read_parsed_body(exchange, gateway::http::kUncountedBodyBytes);
+  AdminAnswer answer = body ? AdminAnswer() : admin_error(body.error());
+  if (body) {
+    AdminRequest request;
+    request.method = exchange.head().method;
+    request.path = exchange.head().path();
+    request.body = *std::move(body);
+    answer = co_await api_.answer(exchange.context(), std::move(request));
+  }
+  exchange.set_header("Content-Type", "application/json");
+  (void)co_await exchange.respond(answer.status, std::move(answer.body));  // the peer went away: nothing is left to do
+}
+
+EarlyPorts::EarlyPorts(const Options& options, const RootCredentials& root, AdminAnswers& api, gateway::http::Handler* s3)
     : options_(options),
-      credentials_(std::move(root)),
+      credentials_(root),
       front_(api, credentials_, options.config.region, options.clock),
-      admin_(options.metrics, options.config.admin_metrics == "local", {[] { return false; }}, front_),
+      unsigned_front_(api),
+      admin_(options.metrics, options.config.admin_metrics == "local", {[] { return false; }},
+             root.access_key.empty() ? static_cast<gateway::http::Handler&>(unsigned_front_) : front_),
       opened_(open(s3)) {}
 
 EarlyPorts::~EarlyPorts() {
@@ -43,13 +60,13 @@ Result<std::uint16_t> EarlyPorts::listen(HttpPort port, const std::string& at, g
   return number;
 }
 
-void QuorumWait::explain(RootCredentials root, std::string reason) {
+void QuorumWait::explain(const RootCredentials& root, std::string reason) {
   {
     const std::lock_guard lock(mutex_);
     reason_ = std::move(reason);
   }
   if (ports_) return;
-  const Result<void>& opened = ports_.emplace(options_, std::move(root), static_cast<AdminAnswers&>(*this), nullptr).opened();
+  const Result<void>& opened = ports_.emplace(options_, root, static_cast<AdminAnswers&>(*this), nullptr).opened();
   if (!opened) LOG(warn, "serve", "cannot open the admin port", field("error", opened.error().message));
 }
 

@@ -1,5 +1,6 @@
 // The ports of a node that does not serve yet, because it is sealed or has no quorum. Health checks say that it is live and not
-// ready, and the admin API admits only the root credentials. Everything that is given outlives these objects.
+// ready, and the admin API admits only the root credentials. While those are encrypted, it admits anybody: the
+// master key then proves the right to unseal. Everything that is given outlives these objects.
 #pragma once
 
 #include <memory>
@@ -31,7 +32,7 @@ class EarlyPorts {
     MetricsRegistry& metrics;
   };
   // `s3`: nullptr leaves the S3 port closed.
-  EarlyPorts(const Options& options, RootCredentials root, AdminAnswers& api, gateway::http::Handler* s3);
+  EarlyPorts(const Options& options, const RootCredentials& root, AdminAnswers& api, gateway::http::Handler* s3);
   ~EarlyPorts();
   const Result<void>& opened() const { return opened_; }
 
@@ -45,12 +46,22 @@ class EarlyPorts {
     const RootCredentials root_;
   };
 
+  class UnsignedFront final : public gateway::http::Handler {
+   public:
+    explicit UnsignedFront(AdminAnswers& api) : api_(api) {}
+    task<void> handle(gateway::http::Exchange& exchange) override;
+
+   private:
+    AdminAnswers& api_;
+  };
+
   Result<void> open(gateway::http::Handler* s3);
   Result<std::uint16_t> listen(HttpPort port, const std::string& at, gateway::http::Handler& handler);
 
   const Options& options_;
   RootAlone credentials_;
   AdminFront front_;
+  UnsignedFront unsigned_front_;
   AdminHandler admin_;
   gateway::http::HttpMetrics metrics_;
   std::vector<std::unique_ptr<gateway::http::HttpServer>> servers_;
@@ -63,7 +74,7 @@ class EarlyPorts {
 class QuorumWait final : private AdminAnswers {
  public:
   explicit QuorumWait(EarlyPorts::Options options) : options_(std::move(options)) {}
-  void explain(RootCredentials root, std::string reason);
+  void explain(const RootCredentials& root, std::string reason);
 
  private:
   task<AdminAnswer> answer(Context ctx, AdminRequest request) override;

@@ -2,11 +2,14 @@
 
 #include <algorithm>
 #include <atomic>
+#include <cstdlib>
 
 #include "common/async.h"
 #include "common/log.h"
 #include "common/text.h"
+#include "server/config/threads.h"
 #include "server/keys/kept_text.h"
+#include "server/keys/key_slots.h"
 #include "server/startup/vault_watch.h"
 
 namespace gabion::serve {
@@ -14,18 +17,25 @@ namespace {
 
 using Keys = std::vector<SecretKey>;
 
+Error not_the_master_key() { return {Errc::denied, "this is not the master key of this cluster"}; }
+
+Result<void> check_opens(const FoundSlots& slots, const Keys& keys) {
+  return !slots.needs_master_key() || slots.open_with(keys) ? Result<void>() : not_the_master_key();
+}
+
 // Nothing of the key is kept but its name, by which a wrong one is known.
 class OperatorsPlace final : public MasterKeyPlace {
  public:
-  explicit OperatorsPlace(Seal& seal) : seal_(seal) {}
+  OperatorsPlace(NodeKey node_key, Seal& seal) : MasterKeyPlace(std::move(node_key)), seal_(seal) {}
 
   Result<Keys> load(const std::vector<Disk*>& drives, const RootCredentials& root) override {
     if (!known_.empty()) return known_;
-    const auto names = read_kept(drives, kKeyNameFile);
-    const auto accept = [&names](const Keys& keys) -> Result<void> {
+    const auto names = read_kept(drives, kKeyNameFile, node_key());
+    const auto accept = [&names, slots = FoundSlots::on(drives)](const Keys& keys) -> Result<void> {
+      TRY_OK(check_opens(slots, keys));
       const auto is_named = [&](const SecretKey& key) { return names->find(fingerprint(key)) != std::string::npos; };
       if (!names || std::any_of(keys.begin(), keys.end(), is_named)) return {};
-      return Error(Errc::denied, "this is not the master key of this cluster");
+      return not_the_master_key();
     };
     TRY(known_, seal_.wait(root, "its master key must be supplied manually: gabion admin unseal", accept));
     return known_;
@@ -36,12 +46,12 @@ class OperatorsPlace final : public MasterKeyPlace {
     const bool is_new = !known_.empty() && text_of(known_) != text_of(keys);
     known_ = keys;
     if (!is_new) return {};
-    TRY_OK(keep_text(drives, kKeyNameFile, names_of(keys)));
+    TRY_OK(keep_text(drives, kKeyNameFile, node_key(), names_of(keys)));
     return Error(Errc::denied, "this node's master key is supplied manually by an operator");
   }
 
   void proven(const std::vector<Disk*>& drives, const Keys& keys) override {
-    auto kept = keep_text(drives, kKeyNameFile, names_of(keys));
+    auto kept = keep_text(drives, kKeyNameFile, node_key(), names_of(keys));
     if (kept) kept = forget_text(drives, kMasterKeyFile);  // whoever has given it has it
     if (!kept) LOG(warn, "serve", "the drives do not record the master key source", field("error", kept.error().message));
   }
@@ -62,13 +72,13 @@ class VaultPlace final : public MasterKeyPlace {
  public:
   VaultPlace(std::unique_ptr<VaultTransit> vault, std::shared_ptr<MasterKeyPlace> plain, Seal& seal, Executor executor,
              Clock& clock, MetricsRegistry& registry)
-      : vault_(std::move(vault)), plain_(std::move(plain)), seal_(seal), executor_(std::move(executor)), watch_(*vault_, clock) {
+      : MasterKeyPlace(plain->node_key()), vault_(std::move(vault)), plain_(std::move(plain)), seal_(seal), executor_(std::move(executor)), watch_(*vault_, clock) {
     watch_.add_to(registry);
   }
 
   Result<Keys> load(const std::vector<Disk*>& drives, const RootCredentials& root) override {
     if (!known_.empty()) return known_;
-    auto wrapped = read_kept(drives, kWrappedKeyFile);
+    auto wrapped = read_kept(drives, kWrappedKeyFile, node_key());
     if (!wrapped) {
       TRY(Keys plain, plain_->load(drives, root));
       taken_over_ = names_of(plain);
@@ -79,7 +89,7 @@ class VaultPlace final : public MasterKeyPlace {
     if (keys) {
       wrapped = by_newest_version(*std::move(wrapped), *keys);
     } else {
-      keys = seal_.wait(root, keys.error().message, [](const Keys&) { return Result<void>(); },
+      keys = seal_.wait(root, keys.error().message, std::bind_front(check_opens, FoundSlots::on(drives)),
                         [this, &wrapped] { return unwrap(*wrapped); });
     }
     if (!keys) return keys.error();
@@ -93,7 +103,7 @@ class VaultPlace final : public MasterKeyPlace {
       TRY(wrapped_, block_on(executor_, wrap(text_of(keys))));
       known_ = keys;
     }
-    TRY_OK(keep_text(drives, kWrappedKeyFile, wrapped_));
+    TRY_OK(keep_text(drives, kWrappedKeyFile, node_key(), wrapped_));
     version_ = VaultTransit::version_of(wrapped_);  // only now: Vault may be told to destroy all before it
     watch_.watch(wrapped_);
     return forget_text(drives, kMasterKeyFile);
@@ -145,12 +155,7 @@ class VaultPlace final : public MasterKeyPlace {
   VaultWatch watch_;
 };
 
-}  // namespace
-
-Result<std::shared_ptr<MasterKeyPlace>> guarded_place(const Config& config, std::shared_ptr<MasterKeyPlace> plain, Seal& seal,
-                                                      Executor executor, Clock& clock, MetricsRegistry& registry) {
-  if (config.master_key == "sealed") return std::shared_ptr<MasterKeyPlace>(std::make_shared<OperatorsPlace>(seal));
-  if (config.master_key != "vault") return plain;
+VaultOptions vault_options(const Config& config) {
   VaultOptions options;
   options.address = config.vault_address;
   options.key = config.vault_key;
@@ -164,9 +169,28 @@ Result<std::shared_ptr<MasterKeyPlace>> guarded_place(const Config& config, std:
   options.tls.ca_file = config.vault_ca_file;
   options.tls.certificate_file = config.vault_client_certificate;
   options.tls.key_file = config.vault_client_key;
-  TRY(auto vault, VaultTransit::make(std::move(options), clock));
+  return options;
+}
+
+}  // namespace
+
+Result<std::shared_ptr<MasterKeyPlace>> guarded_place(const Config& config, std::shared_ptr<MasterKeyPlace> plain, Seal& seal,
+                                                      Executor executor, Clock& clock, MetricsRegistry& registry) {
+  if (config.master_key == "sealed") return std::shared_ptr<MasterKeyPlace>(std::make_shared<OperatorsPlace>(plain->node_key(), seal));
+  if (config.master_key != "vault") return plain;
+  TRY(auto vault, VaultTransit::make(vault_options(config), clock));
   return std::shared_ptr<MasterKeyPlace>(
       std::make_shared<VaultPlace>(std::move(vault), std::move(plain), seal, std::move(executor), clock, registry));
+}
+
+Result<std::vector<SecretKey>> master_keys_for_command(const Config& config, const std::vector<Disk*>& drives) {
+  TRY(Keys given, plain_place([](const char* name) { return std::getenv(name); })->load(drives, {}));
+  const auto wrapped = read_kept(drives, kWrappedKeyFile, NodeKey());
+  if (!given.empty() || config.master_key != "vault" || !wrapped) return given;
+  RealClock clock;
+  TRY(const auto vault, VaultTransit::make(vault_options(config), clock));
+  TRY(const std::string text, block_on(IoThread("vault").executor(), vault->unwrap(*wrapped)));
+  return parse_master_keys(text);
 }
 
 }  // namespace gabion::serve

@@ -13,4 +13,7 @@ namespace gabion::serve {
 Result<std::shared_ptr<MasterKeyPlace>> guarded_place(const Config& config, std::shared_ptr<MasterKeyPlace> plain, Seal& seal,
                                                       Executor executor, Clock& clock, MetricsRegistry& registry);
 
+// For a command on a stopped node: from the environment or Vault, without waiting. Empty if neither has them.
+Result<std::vector<SecretKey>> master_keys_for_command(const Config& config, const std::vector<Disk*>& drives);
+
 }  // namespace gabion::serve

@@ -99,7 +99,7 @@ Result<void> add_root(const std::optional<std::pair<std::string, std::string>>& 
   } else if (!has_own) {
     settings.warnings.emplace_back(
         "there is no default password, so minioadmin will not work: set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD, or use the "
-        "generated keys in the file 'credentials' on the drives");
+        "generated keys, which `gabion credentials` prints");
   }
   return {};
 }

@@ -50,6 +50,8 @@ Result<void> Storage::open(Services& services, const GetEnv& getenv, const std::
     TRY(auto current, opening.wait_for_cluster());
     block_on(node_.executor(), follow_state(std::move(current)));
   }
+  // Before anything is stored on a new drive. The next step repeats a failure.
+  if (node_.key.is_set()) (void)block_on(node_.executor(), key_keeper_.keep());
   opening.mark_cluster_complete();
   register_metrics();
   add_data_services();
@@ -88,7 +90,8 @@ Result<void> Storage::open_cluster_services(bool is_fresh, const SecretKey& audi
   TRY_OK(open_administration(audit_key));
   duties_ = std::make_unique<ClusterDuties>(
       ClusterDuties::Options{self(), config(), *node_.metadata, node_.port, *node_.layout, node_.drives, node_.clock, rng(),
-                             node_.audit ? &node_.audit->log() : nullptr, secrets().place.get(), &certificates_});
+                             node_.audit ? &node_.audit->log() : nullptr, secrets().place.get(), &certificates_,
+                             [this] { return conversion_->exposure(); }});
   return {};
 }
 
@@ -159,6 +162,8 @@ void Storage::add_drive_services() {
   add(drive_watch_);
   add(node_.membership);
   add(key_copies_);
+  add(key_keeper_);
+  services_->add(Phase::leading, background, *conversion_);
   add(services_->make<SickDrives>(node_, [this] { maintenance_->wake_repair(); }));
   add(metadata_copies_);
   services_->add(Phase::leading, background, services_->make<MarkKeeper>(node_));
@@ -227,6 +232,7 @@ task<Result<void>> Storage::queue_missing_shards(ShardChecks::Search search) {
 task<void> Storage::follow_state(metadata::Metadata::VersionedClusterState current) {
   if (!node_.membership.follow(current)) co_return;
   join_service_->follow(current.state);
+  key_keeper_.wake();
   tenancy_->share_limits(current.state);
 }
 
@@ -243,6 +249,7 @@ void Storage::hear(const metadata::Record& record) {
   rotation_->hear(record);
   time_keeper_->follow(record);
   node_.marks->follow(record);
+  if (node_.audit) node_.audit->follow(record);
   settings_->hear(record);
   gateway::data::follow_lost_record(record, blocks_->wrong_versions());
   if (record.key() != gateway::data::kIdsRecord) return;

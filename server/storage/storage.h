@@ -10,6 +10,7 @@
 #include "server/admin/health/lasting_alarms.h"
 #include "server/cluster/cluster_duties.h"
 #include "server/cluster/joining.h"
+#include "server/local/conversion.h"
 #include "server/rotation/master_key_rotation.h"
 #include "server/local/drive_watch.h"
 #include "server/local/key_copies.h"
@@ -98,6 +99,7 @@ class Storage {
   task<Result<void>> keep_master_keys(std::vector<SecretKey> keys);
   Result<void> open_administration(const SecretKey& audit_key);
   void add_admin_services();
+  task<Result<LocalDriveView>> find_drive(std::string path, ClusterControl::Drive what);
   // Lets others join this node. On the background executor.
   task<Result<void>> init(std::string listen);
 
@@ -110,6 +112,8 @@ class Storage {
   AdminParts admin_parts_;
   IoThread accounts_thread_{"accounts"};  // who follows the accounts must not wait for a drive
   KeyCopies key_copies_{node_};
+  KeyKeeper key_keeper_{node_};
+  std::optional<Conversion> conversion_;
   MetadataCopies metadata_copies_{node_};
   DriveWatch drive_watch_{node_, [this] {
                             if (node_.started) duties_->hand_drives_over();

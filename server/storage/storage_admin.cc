@@ -7,6 +7,7 @@
 #include "metadata/state/bound_rows.h"
 #include "server/admin/cluster/compact_api.h"
 #include "server/admin/health/clock_api.h"
+#include "server/admin/health/rollback_health.h"
 #include "server/admin/health/health_metric.h"
 #include "server/admin/keys/rotation_jobs.h"
 #include "server/cluster/authority_change.h"
@@ -62,6 +63,13 @@ void Storage::open_rotation() {
   options.clock = &node_.clock;
   options.rng = &node_.rng;
   rotation_ = std::make_unique<MasterKeyRotation>(std::move(options));
+  const auto rotate = [this](Context ctx) -> task<Result<void>> {
+    boost::json::object question;
+    question["do"] = "begin";
+    CO_CHECK(co_await rotation_->answer(ctx, std::move(question)));
+    co_return Result<void>();
+  };
+  conversion_.emplace(Conversion::Needs{node_, key_keeper_, [this](Context ctx) { return cluster_control().view(ctx); }, rotate});
 }
 
 task<Result<void>> Storage::keep_master_keys(std::vector<SecretKey> keys) {
@@ -72,6 +80,7 @@ task<Result<void>> Storage::keep_master_keys(std::vector<SecretKey> keys) {
     return names.empty() || std::ranges::any_of(names, [&](const auto& name) { return in_use.find(name) != std::string::npos; });
   };
   const bool erases = keys.size() == 1 && std::ranges::any_of(known->destructions, awaits_rotation);
+  CO_CHECK(co_await key_keeper_.keep_master_keys(keys));
   co_return co_await key_copies_.keep_master_keys(std::move(keys), erases);
 }
 
@@ -102,7 +111,7 @@ Result<void> Storage::open_administration(const SecretKey& audit_key) {
   };
   options.init = [this](Context, std::string listen) { return run_on(node_.executor(), init(std::move(listen))); };
   options.local_drive = [this](std::string path, ClusterControl::Drive what) {
-    return run_on(node_.executor(), local_drive(node_, drive_watch_, std::move(path), what));
+    return run_on(node_.executor(), find_drive(std::move(path), what));
   };
   options.audit = [this](Context ctx, boost::json::object question) {
     return node_.audit ? node_.audit->answer(ctx, std::move(question)) : answer_without_log(self(), std::move(question));
@@ -149,6 +158,7 @@ Result<void> Storage::open_administration(const SecretKey& audit_key) {
   administration_ = std::make_unique<Administration>(std::move(administration));
   admin_parts_.add(*settings_);
   admin_parts_.add(services_->make<ClockApi>(*time_keeper_));
+  admin_parts_.add(services_->make<RollbackHealth>(metadata()));
   admin_parts_.add(services_->make<RotationJobs>(*keys_, [this] { return rotation_->step_under_way(); }));
   const auto compact_here = [this](bool start) { return run_on(node_.executor(), compact(node_, start)); };
   admin_parts_.add(services_->make<CompactApi>(CompactApi::Needs{metadata(), self(), administration_->ask_node(), compact_here}));
@@ -173,6 +183,13 @@ void Storage::add_admin_services() {
     services_->add(Phase::moving, node_.executor(),
                   services_->make<PriceRecorder>(*prices, tenancy_->bookkeeper().books(), clock()));
   }
+}
+
+task<Result<LocalDriveView>> Storage::find_drive(std::string path, ClusterControl::Drive what) {
+  auto found = co_await local_drive(node_, drive_watch_, std::move(path), what);
+  // A new drive has its share before the cluster counts on it. The next step repeats a failure.
+  if (found && what != ClusterControl::Drive::look) (void)co_await key_keeper_.keep();
+  co_return found;
 }
 
 task<Result<void>> Storage::init(std::string listen) {

@@ -78,6 +78,7 @@ std::string status_text(const Session& session, const doc::ClusterStatus& status
                        number_and_noun(status.deleted_objects, "object"), size_text(session, space.reclaimable_bytes));
   }
   out += safety_lines(status);
+  if (status.exposure) out += fmt::format("theft     {}\n", printable(*status.exposure));
   for (const doc::BackupSummary& backup : status.backups.value_or(std::vector<doc::BackupSummary>())) {
     const auto& drill = backup.last_good_drill;
     out += fmt::format("backup    {}   {}   {}   {}\n", backup.name, backup.state,
@@ -114,6 +115,7 @@ std::string status_lines(const doc::ClusterStatus& status) {
     if (redundancy.survives_devices) add("survivesDevices", *redundancy.survives_devices);
     add_all({{"underprotectedBytes", redundancy.underprotected_bytes}, {"lostObjects", redundancy.lost_objects}});
   }
+  if (status.exposure) add("exposure", printable(*status.exposure));
   for (const doc::BackupSummary& backup : status.backups.value_or(std::vector<doc::BackupSummary>())) {
     add("backup", fmt::format("{}\t{}\t{}\t{}", backup.name, backup.state, backup.lag_seconds,
                               backup.last_good_drill ? iso_date(backup.last_good_drill->micros) : "-"));

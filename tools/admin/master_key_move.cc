@@ -14,6 +14,7 @@
 #include "server/config/local_server.h"
 #include "server/keys/kept_text.h"
 #include "server/keys/master_key.h"
+#include "server/keys/opened_drives.h"
 #include "tools/admin/commands.h"
 #include "tools/admin/secret_file.h"
 #include "tools/admin/typed_answer.h"
@@ -81,16 +82,17 @@ Result<void> check_place_of_key(const KeyMove& move) {
 }
 
 // Empty if the drive has no copy.
-Result<std::string> key_on_drive(Disk& drive) {
+Result<std::string> key_on_drive(Disk& drive, const NodeKey& key) {
   TRY_OK(serve::check_readable({&drive}, serve::kMasterKeyFile));
-  return serve::read_kept({&drive}, serve::kMasterKeyFile).value_or("");
+  return serve::read_kept({&drive}, serve::kMasterKeyFile, key).value_or("");
 }
 
 Result<void> copy_key_from_drives(const KeyMove& move) {
   Error failure(Errc::not_found, "the drives on this machine do not have the master key; run this on the node itself");
+  const auto all = serve::OpenedDrives::at({move.drives.begin(), move.drives.end()});
   for (const std::string& path : move.drives) {
-    const auto drive = PosixDisk::open_root(path);
-    const auto text = drive ? key_on_drive(**drive) : Result<std::string>(drive.error());
+    const auto drive = all ? PosixDisk::open_root(path) : all.error();
+    const auto text = drive ? key_on_drive(**drive, all->key()) : Result<std::string>(drive.error());
     if (!text && text.error().cause().error_number == EACCES) {
       failure = Error(Errc::denied, fmt::format("you may not read {}; run this with sudo", path));
     }
@@ -128,7 +130,10 @@ Result<std::string> begin_key_move(const KeyMove& move, const std::string& confi
 // Returns whether the drive had the key.
 Result<bool> delete_key_from_drive(const KeyMove& move, const std::string& path) {
   TRY(const auto drive, PosixDisk::open_root(path));
-  TRY(const std::string text, key_on_drive(*drive));
+  TRY(const std::string saved, read_text_file(move.file.string(), 4 * KiB));
+  TRY(const auto keys, serve::parse_master_keys(saved));
+  TRY(const auto all, serve::OpenedDrives::at({move.drives.begin(), move.drives.end()}, keys));
+  TRY(const std::string text, key_on_drive(*drive, all.key()));
   if (!text.empty() && !has_key_named(text, move.key_name)) {
     return Error(Errc::conflict, fmt::format("{}/{} holds another key; delete it yourself if that is an earlier one", path,
                                              serve::kMasterKeyFile));

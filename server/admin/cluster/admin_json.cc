@@ -11,6 +11,7 @@
 #include "metadata/cluster/ring_change.h"
 #include "server/admin/health/cluster_health.h"
 #include "server/admin/health/data_health.h"
+#include "server/admin/health/exposure.h"
 #include "server/admin/health/redundancy.h"
 #include "server/admin/json_texts.h"
 #include "server/admin/health/node_health.h"
@@ -232,6 +233,7 @@ object cluster_json(const ClusterView& view) {
   out.repair_waiting_blocks = view.repair.waiting_blocks;
   out.capacity = space_json(usable_space_of(view), space);
   out.redundancy = redundancy_json(view);
+  out.exposure = doc::text_if_set(exposure_text(view));
   if (view.authority.expires != 0) {
     doc::Authority& authority = out.authority.emplace();
     authority.expires = doc::Time{view.authority.expires};

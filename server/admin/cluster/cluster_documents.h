@@ -231,12 +231,13 @@ struct ClusterStatus {
   std::optional<std::vector<BackupSummary>> backups;  // absent: there are none
   // Marked out by the cluster, which takes them back when they return. They count in `nodes` and `drives`, but not as up.
   std::optional<std::uint64_t> awaited_nodes, awaited_drives;
+  std::optional<std::string> exposure;  // what a stolen drive would reveal
 };
 BOOST_DESCRIBE_STRUCT(ClusterStatus, (),
                       (cluster, version, clustered, leader, nodes, nodes_up, drives, drives_up, metadata_members,
                        metadata_members_up, groups, groups_led, storage_class, ring_epoch, buckets, objects,
                        repair_waiting_blocks, deleted_objects, capacity, redundancy, authority, health, problems, notices, jobs,
-                       backups, awaited_nodes, awaited_drives))
+                       backups, awaited_nodes, awaited_drives, exposure))
 
 // --- Nodes and drives ---
 

@@ -58,6 +58,7 @@ NodeView node_view(const ClusterState& state, const metadata::NodeInfo& info, co
   if (out.up) out.cut_from = report->link_fault.peers;
   out.vault_failing = out.up && report->vault_failing;
   out.key_missing = out.up && report->key_missing;
+  if (out.up) out.exposure = report->exposure;
   if (out.up) out.certificate_problems = report->certificate_problems;
   out.audit_failing = out.up && report->audit_failing;
   out.audit_lost = out.up ? report->audit_lost : 0;

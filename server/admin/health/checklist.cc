@@ -85,14 +85,17 @@ std::size_t storing_nodes(const ClusterView& view) {
 }
 
 std::string check_master_key(const ClusterSurvey& survey, doc::Check& check) {
-  const std::string exposed = nodes_with_setup(survey, [](const doc::NodeSetup& setup) { return setup.master_key_on_drives; });
-  if (!exposed.empty()) {
+  const std::string holding = nodes_with_setup(survey, [](const doc::NodeSetup& setup) { return setup.master_key_on_drives; });
+  const auto is_exposed = [](const NodeView& node) {
+    return node.up && !(node.exposure && node.exposure->cause() == metadata::cluster::DriveExposure::NONE);
+  };
+  if (!holding.empty() && std::ranges::any_of(survey.view.nodes, is_exposed)) {
     add_warning(check, "MASTER_KEY_ON_DRIVES",
-                fmt::format("the master key is on the drives of {}: anyone who has them can decrypt the data", exposed),
-                "on each node, run gabion admin cluster move-master-key FILE with a file on another device and follow its steps; "
+                fmt::format("the master key is on the drives of {}, and one of them is enough to decrypt the data", holding),
+                "see the line `theft` of gabion admin status. Or, on each node, run gabion admin cluster move-master-key FILE with a file on another device and follow its steps; "
                 "then run gabion admin cluster rotate-master-key, and keep a copy of the new key");
   }
-  std::string summary = "no node keeps the master key on its drives";
+  std::string summary = holding.empty() ? "no node keeps the master key on its drives" : "no single drive reveals the master key";
   for (const SurveyedNode& node : survey.nodes) {
     if (!node.setup || !node.setup->master_key_device) continue;
     const std::string& device = node.setup->master_key_device.value();
@@ -293,7 +296,7 @@ std::string check_mounts(const ClusterSurvey& survey, doc::Check& check) {
   const std::string exposed = nodes_with_setup(survey, [](const auto& setup) { return setup.could_create_cluster == true; });
   if (!exposed.empty()) {
     add_warning(check, "MOUNTS_UNGUARDED", exposed + " would create a new, empty cluster if the drives failed to mount",
-                "set cluster.create to no or, outside a container, cluster.marker to a file outside the drives; then restart");
+                "set cluster.create to no, or XDG_STATE_HOME to a lasting folder outside the drives; then restart");
   }
   for (const TemporaryDrives& temporary : temporary_drives(survey.view)) {
     add_warning(check, "TEMPORARY_DRIVE", temporary.message,

@@ -108,6 +108,7 @@ std::vector<NodeReport> reports_of(const std::vector<metadata::cluster::NodeStat
     report.audit_lost = status.last.audit_lost();
     report.vault_failing = status.last.vault_failing();
     report.key_missing = status.last.key_missing();
+    if (status.last.has_exposure()) report.exposure = status.last.exposure();
     for (const auto& fault : status.last.certificate_faults()) {
       report.certificate_problems.push_back(certificate_problem(status.node, fault));
     }

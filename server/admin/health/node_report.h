@@ -66,6 +66,7 @@ struct NodeReport {
   metadata::cluster::LinkFault link_fault = {};
   bool is_doubted = false;  // as in NodeStatus
   std::vector<Problem> certificate_problems = {};
+  std::optional<metadata::cluster::DriveExposure> exposure = {};
   std::uint32_t slow_sync_ms = 0, lag_ms = 0;  // as in Heartbeat
 };
 

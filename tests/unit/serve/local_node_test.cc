@@ -118,13 +118,15 @@ class ReluctantApi final : public AdminAnswers {
 TEST_CASE("an opening founds a cluster once, and the membership on the drives has its state from then on") {
   Machine machine;
   ClusterId cluster;
+  NodeKey key;
   {
     OpenedNode first(machine);
     REQUIRE(first.opened);
     cluster = first.node.cluster;
+    key = first.node.key;
   }
   const auto disk = PosixDisk::open_root(machine.config.drives[2]);
-  CHECK(read_membership({disk->get()}).value().value().state().drives_size() == 3);
+  CHECK(read_membership({disk->get()}, key).value().value().state().drives_size() == 3);
   OpenedNode second(machine);
   REQUIRE(second.opened);
   CHECK(second.node.cluster == cluster);
@@ -225,7 +227,7 @@ TEST_CASE("a directory becomes a drive only when it is to be made one, and is re
   CHECK(n.node.drives.all().size() == 3);
   REQUIRE(n.run(local_drive(n.node, watch, path, ClusterControl::Drive::make)));
   CHECK(n.drive(3).up);
-  CHECK(read_membership({&n.drive(0).disk}).value().value().added_drives(0) == path);
+  CHECK(read_membership({&n.drive(0).disk}, n.node.key).value().value().added_drives(0) == path);
 }
 
 TEST_CASE("a replacement is asked for again after a refusal") {

@@ -19,11 +19,11 @@ Membership member(std::uint32_t node, std::uint64_t version) {
 TEST_CASE("the newest sound copy of the membership counts") {
   SeededRng rng(1);
   sim::SimDisk a(rng), b(rng), c(rng);
-  REQUIRE(write_membership({&a}, member(2, 7)).has_value());
-  REQUIRE(write_membership({&b}, member(2, 9)).has_value());
-  REQUIRE(write_membership({&c}, member(2, 11)).has_value());
+  REQUIRE(write_membership({&a}, NodeKey(), member(2, 7)).has_value());
+  REQUIRE(write_membership({&b}, NodeKey(), member(2, 9)).has_value());
+  REQUIRE(write_membership({&c}, NodeKey(), member(2, 11)).has_value());
   REQUIRE(c.flip_bit(kMembershipFile, 30, 3));
-  const auto read = read_membership({&a, &b, &c});
+  const auto read = read_membership({&a, &b, &c}, NodeKey());
   REQUIRE(read.has_value());
   REQUIRE(read->has_value());
   CHECK((*read)->version() == 9);
@@ -32,7 +32,7 @@ TEST_CASE("the newest sound copy of the membership counts") {
 TEST_CASE("a node without any copy knows nothing") {
   SeededRng rng(1);
   sim::SimDisk a(rng);
-  const auto read = read_membership({&a});
+  const auto read = read_membership({&a}, NodeKey());
   REQUIRE(read.has_value());
   CHECK_FALSE(read->has_value());
 }
@@ -40,9 +40,9 @@ TEST_CASE("a node without any copy knows nothing") {
 TEST_CASE("drives of two nodes given together are refused: neither may take the other's number for its own") {
   SeededRng rng(1);
   sim::SimDisk a(rng), b(rng);
-  REQUIRE(write_membership({&a}, member(2, 7)).has_value());
-  REQUIRE(write_membership({&b}, member(3, 9)).has_value());
-  const auto read = read_membership({&a, &b});
+  REQUIRE(write_membership({&a}, NodeKey(), member(2, 7)).has_value());
+  REQUIRE(write_membership({&b}, NodeKey(), member(3, 9)).has_value());
+  const auto read = read_membership({&a, &b}, NodeKey());
   REQUIRE_FALSE(read.has_value());
   CHECK(read.error().code == Errc::invalid);
 }

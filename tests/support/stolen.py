@@ -1,0 +1,54 @@
+"""Plants names and secrets in a cluster, and searches every byte of its drives for them."""
+
+import hashlib
+import os
+import re
+import subprocess
+from pathlib import Path
+
+from outcome import check
+from server import binary, clean_environment
+
+CONTENT = os.urandom(50_000)
+BUCKET, KEY = "personnel-files", "dismissal-of-a-clerk.pdf"
+
+
+def plant(client, admin):
+    """Returns what no drive may show, by its kind. `admin` runs a command."""
+    note, tag, email = "diagnosis-burnout", "salary-91000", "a.clerk@example.com"
+    check(client.create_bucket(BUCKET).ok, "cannot create the bucket")
+    check(client.put(BUCKET, KEY, CONTENT, headers={"x-amz-meta-note": note, "x-amz-tagging": f"pay={tag}"}).ok, "cannot upload")
+    admin("user", "create", "a-clerk")
+    admin("user", "set", "a-clerk", "--email", email)
+    digest = hashlib.md5(CONTENT)
+    texts = {"bucket": BUCKET, "key": KEY, "metadata": note, "tag": tag, "email address": email, "ETag": digest.hexdigest()}
+    texts["private key"] = "PRIVATE KEY-----"
+    return {kind: text.encode() for kind, text in texts.items()} | {"MD5": digest.digest(), "content": CONTENT[100:140]}
+
+
+def key_forms(name, code):
+    """A key as bytes and as digits, from its recovery code."""
+    digits = code.replace("-", "")
+    return {name: bytes.fromhex(digits), f"{name} in digits": digits.encode()}
+
+
+def revealed(drives, planted):
+    """The files in which each kind was found."""
+    found, any_of = {}, re.compile(b"|".join(map(re.escape, planted.values())))
+    files = [path for drive in drives for path in Path(drive).rglob("*") if path.is_file()]
+    check(len(files) > 3 * len(drives), f"too few files to search: {files}")
+    for path in files:
+        data = path.read_bytes().rstrip(b"\0")
+        for kind, text in planted.items() if any_of.search(data) else ():
+            if text in data:
+                found.setdefault(kind, []).append(str(path))
+    return found
+
+
+def on_node(server, *words, typed="", code=0):
+    """The output of a command that reads the node's drives."""
+    environment = clean_environment(server.directory) | {"GABION_ADMIN_LISTEN": f"127.0.0.1:{server.admin_port}"}
+    command = [binary(), *words, *map(str, server.drives)]
+    done = subprocess.run(command, env=environment, input=typed, capture_output=True, text=True, timeout=60, check=False)
+    check(done.returncode == code, f"{' '.join(words)} ended with {done.returncode}: {done.stdout}{done.stderr}")
+    return (done.stderr if code else done.stdout).strip()
