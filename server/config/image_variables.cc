@@ -52,10 +52,11 @@ std::vector<std::string> unread_files(const std::string& config_file) {
 Result<void> check_image_variables(Config& config, const std::string& file, const Flags& flags,
                                    const std::vector<Preset>& presets) {
   if (!is_present(kProgramOfImage)) return {};
-  // Only the drives outlast a container, unless the default folder has a volume.
+  // Only volumes outlast a container. A drive is the last choice, as the folder has private keys.
   if (const std::filesystem::path usual = Config().acme_state;
       config.acme_state == usual && !is_present(usual) && !is_mount_point(usual.parent_path())) {
-    config.acme_state = config.drives.front() + "/.acme";
+    const std::string on_drive = config.drives.front() + "/.acme";
+    config.acme_state = is_mount_point("/state") && !is_present(on_drive) ? "/state/acme" : on_drive;
   }
   const auto is_drive = [](const std::filesystem::path& folder) { return is_present(folder / chunkserver::kIdentityFile); };
   for (const std::string_view usual : {kImageDrive, kBitnamiDrive}) {

@@ -142,6 +142,11 @@ task<Result<void>> KeyKeeper::carry_out(Wish wish) {
   co_return Result<void>();
 }
 
+task<void> KeyKeeper::stop() {
+  co_await Periodic::stop();
+  if (node_.key.is_set() && !last_wish_.empty() && wish().summary() != last_wish_) note_outcome(co_await keep());
+}
+
 task<Result<void>> KeyKeeper::keep() { return carry_out(wish()); }
 
 task<Result<void>> KeyKeeper::keep_master_keys(std::vector<SecretKey> keys) {

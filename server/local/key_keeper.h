@@ -14,6 +14,7 @@ class KeyKeeper final : public Periodic {
  public:
   explicit KeyKeeper(NodeBase& node);
 
+  task<void> stop() override;  // stores what has just changed
   // Now, and not with the next step. Not before the master key has been proven.
   task<Result<void>> keep();
   // These open the node key from now on.

@@ -45,11 +45,9 @@ Result<void> Storage::open(Services& services, const GetEnv& getenv, const std::
   TRY_OK(opening.with_quorum([this](Context ctx) { return settings_->load(ctx); }, "read the cluster's settings"));
   TRY_OK(opening.with_quorum([this](Context ctx) { return time_keeper_->load(ctx); }, "read the believed time"));
   TRY_OK(opening.begin_run());
-  if (opening.is_founding()) {
-    // The copy policy and the checks of the next start need the list of drives before the first write.
-    TRY(auto current, opening.wait_for_cluster());
-    block_on(node_.executor(), follow_state(std::move(current)));
-  }
+  // The copy policy, the node key and the checks of the next start need the list of drives before the first write.
+  TRY(auto current, opening.wait_for_cluster());
+  block_on(node_.executor(), follow_state(std::move(current)));
   // Before anything is stored on a new drive. The next step repeats a failure.
   if (node_.key.is_set()) (void)block_on(node_.executor(), key_keeper_.keep());
   opening.mark_cluster_complete();

@@ -12,6 +12,7 @@ from operator_cli import joiner
 from outcome import check, check_equal, run_test, say, wait_until
 from scenario import filled
 from server import Server, free_port
+from stolen import Owner
 from tenancy import Admin
 
 CODE = "METADATA_COPY_FAILED"
@@ -70,7 +71,8 @@ def lose_duplicate(drive):
 
 def flip_table(drive, family):
     lose_duplicate(drive)
-    tables = [path for path in state_of(drive).glob("*/*.sst") if b"name" + family in path.read_bytes()]  # a table property
+    read = Owner(sorted(drive.parent.glob("drive*"))).read
+    tables = [path for path in state_of(drive).glob("*/*.sst") if b"name" + family in read(path)]  # a table property
     table = max(tables, key=lambda path: path.stat().st_size)
     content = bytearray(table.read_bytes())
     content[len(content) // 2] ^= 0xFF

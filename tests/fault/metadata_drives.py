@@ -38,7 +38,7 @@ def holders(server):
 
 
 def check_emptied(drives):
-    left = [path for drive in drives for path in (*drive.glob("metadata/**/*"), *drive.glob("*.key")) if path.is_file()]
+    left = [path for drive in drives for path in (*drive.glob("metadata/**/*"), *drive.glob("[am]*.key")) if path.is_file()]
     check_equal(left, [], "metadata and keys left behind")
 
 

@@ -150,10 +150,11 @@ LAYERS = {
                                     "gateway/webdav"],
     "tools": BASE + ["gateway/console/bundle.h", "server/node.h", "server/startup/minio_command.h",
                      "server/cluster/metadata_recovery.h", "server/cluster/node_marker.h", "server/config", "tools/admin",
-                     "server/admin/health/checklist.h", "tools/backup", "tools/bench"],
+                     "server/admin/health/checklist.h", "server/keys", "server/startup/guarded_key.h", "tools/backup", "tools/bench"],
     "tools/admin": CURL + ["maintenance/backup/repository/target.h", "maintenance/import/minio", "client/s3", "gateway/audit", "gateway/aws/xml.h", "gateway/billing",
                            "server/admin/described.h", "server/edges/edge_documents.h", "server/notices/alarm_documents.h",
                            "server/config/local_server.h", "server/keys/kept_text.h", "server/keys/master_key.h",
+                           "server/keys/opened_drives.h",
                            *(f"server/admin/{name}_documents.h" for name in (
                                "accounts/account", "accounts/admin_key", "accounts/people", "accounts/usage",
                                "backup/backup", "backup/import", "backup/place", "backup/replication", "backup/restore",

@@ -1,11 +1,16 @@
-"""Plants names and secrets in a cluster, and searches every byte of its drives for them."""
+"""Plants names and secrets in a cluster, and searches every byte of its drives for them. Also reads them as their owner can."""
 
+import contextlib
 import hashlib
+import hmac
 import os
 import re
 import subprocess
 from pathlib import Path
 
+from cryptography.exceptions import InvalidTag
+from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
+from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from outcome import check
 from server import binary, clean_environment
 
@@ -52,3 +57,39 @@ def on_node(server, *words, typed="", code=0):
     done = subprocess.run(command, env=environment, input=typed, capture_output=True, text=True, timeout=60, check=False)
     check(done.returncode == code, f"{' '.join(words)} ended with {done.returncode}: {done.stdout}{done.stderr}")
     return (done.stderr if code else done.stdout).strip()
+
+
+class Owner:
+    """Reads a node's files with its key, by the formats of docs/design/formats.md."""
+
+    def __init__(self, drives, master_key=None):
+        """`master_key` is in digits, and is needed if the drives do not hold it."""
+        if master_key:
+            slots = (Path(drives[0]) / "node.key").read_bytes().rstrip(b"\0")
+            slot = re.findall(rb"(?s)\x4a\x3c(.{60})\0*\ngabion-half", slots)[0]  # the last field
+            self.key = AESGCM(bytes.fromhex(master_key)).decrypt(slot[:12], slot[12:], b"gabion node key")
+        else:
+            done = subprocess.run([binary(), "recovery-code", *map(str, drives)], capture_output=True, text=True, check=True)
+            self.key = bytes.fromhex(done.stdout.replace("-", ""))
+
+    def decrypt(self, message, purpose):
+        return AESGCM(hmac.digest(self.key, message[:16] + purpose, "sha256")).decrypt(bytes(12), message[16:], None)
+
+    def log_records(self, data):
+        for header in re.finditer(rb"(?s)GMLR.{24}(.{4}).{4}\xff", data):
+            with contextlib.suppress(InvalidTag):  # it is being written
+                yield self.decrypt(data[header.end() : header.end() + int.from_bytes(header[1], "little") - 1], b"metadata log")
+
+    def read(self, path):
+        data = path.read_bytes()
+        if data.startswith(b"gabion-aes-ctr-1"):
+            key = hmac.digest(self.key, data[16:32] + b"database file", "sha256")
+            return Cipher(algorithms.AES(key), modes.CTR(bytes(16))).decryptor().update(data)[32:]
+        if path.parent.name == "log":
+            return data + b"".join(self.log_records(data))
+        if path.name in ("credentials", "master.key", "audit.key", "membership"):
+            return self.decrypt(data[: int(data.split()[-2], 16)], path.name.encode())
+        return data
+
+    def master_keys(self, drive):
+        return self.read(Path(drive) / "master.key").decode().splitlines()[0]

@@ -157,11 +157,13 @@ def differences(recorded, found):
     return [f"{path} was {value!r}, is {found.get(path)!r}" for path, value in recorded.items() if found.get(path) != value]
 
 
-def check_answers(drives, manifest, when):
+def check_answers(drives, manifest, when, with_sessions=True):
     """Repeats the recorded requests, each at another node, and the recorded commands."""
     problems = []
     for number, entry in enumerate(manifest["requests"]):
         request, recorded = entry["request"], entry["answer"]
+        if "cookie" in request and not with_sessions:
+            continue
         answer = answer_to(request, drives, manifest["keys"], node=number)
         if request.get("key") == "kept/retention":  # 0.1.0 reported this hold, which was never set, as OFF
             recorded.pop(".headers.x-amz-object-lock-legal-hold", None)

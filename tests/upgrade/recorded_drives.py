@@ -23,18 +23,28 @@ from s3 import Credentials
 
 
 def check_recorded(drives, manifest, when):
-    check_answers(drives, manifest, when)
+    """The rotation of the master key that follows the upgrade ends the recorded sessions."""
+    check_answers(drives, manifest, when, with_sessions=drives.level() == LEVEL)
     bob = Credentials(*manifest["keys"]["bob"])
     drives.admin("session", "assume-role", "arn:aws:iam::acme:role/auditor", "test", credentials=bob)
 
 
-def finish_upgrade(drives):
+def finish_upgrade(drives, waits_for_rotation):
+    """Without the wait, what follows meets the conversion and the rotation under way."""
+
+    def is_rotated():
+        key = drives.admin("cluster", "master-key")
+        return key["name"] != old_key and not key["changing"]
+
     def mentions():
         return ["UPGRADE_UNFINISHED" in drives.run(command).stdout for command in ("status", "doctor")]
 
     wait_until(lambda: mentions() == [True, True], SECONDS, "the upgrade is mentioned", step=0.2)
+    old_key = drives.admin("cluster", "master-key")["name"]
     drives.finish_upgrade()
     wait_until(lambda: mentions() == [False, False], SECONDS, "the upgrade is not mentioned after its end", step=0.2)
+    if waits_for_rotation:
+        wait_until(is_rotated, SECONDS, "the master key is rotated", step=0.5)
 
 
 def wait_reencoded(drives, manifest):
@@ -110,7 +120,7 @@ def open_and_upgrade(archive, directory):
     downloads = check_download(drives, manifest, name)
     if level:
         continue_level_1.before_finish(drives, manifest)
-    finish_upgrade(drives)
+    finish_upgrade(drives, waits_for_rotation=level == LEVEL)
     written = continue_writing(drives, manifest)
     if level:
         written |= continue_level_1.after_finish(drives, manifest)
@@ -137,11 +147,13 @@ def open_and_upgrade(archive, directory):
     drives.admin("scrub", "start", "--deep", f"--wait={SECONDS}")
     check_equal(drives.admin("repair", "lost")["items"], [], f"{name}: lost objects")
     drives.stop()
-    if level >= 4:
-        continue_level_4.check_sessions(drives, manifest)
+    if receivers:
         receivers.mail.stop()
     if outside:
         outside.stop()
+    if level >= 4:
+        unpack(archive, directory / "sessions")
+        continue_level_4.check_sessions(DriveSet(directory / "sessions", manifest["nodes"], drives.shift), manifest)
     answers = len(manifest["requests"]) + len(manifest["commands"])
     say(f"{name}: {answers} answers are unchanged, and the AWS CLI has read {downloads} objects back")
 

@@ -6,6 +6,7 @@ from pathlib import Path
 from cluster import Cluster
 from outcome import check, check_equal, run_test, say, wait_until
 from payload import stream
+from stolen import Owner
 
 DATA = stream(1, 300_000)
 
@@ -16,8 +17,8 @@ def state(cluster, asked):
 
 def kept_keys(cluster, name):
     """What the drives of the node have of master keys."""
-    paths = [Path(drive) / "master.key" for drive in cluster.nodes[name]["drives"]]
-    found = {path.read_text().splitlines()[0] for path in paths if path.exists()}
+    drives = cluster.nodes[name]["drives"]
+    found = {Owner(drives).master_keys(drive) for drive in drives if (Path(drive) / "master.key").exists()}
     check(len(found) == 1, f"{name} has {len(found)} different copies of its keys")
     return found.pop()
 

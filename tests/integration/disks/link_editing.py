@@ -8,6 +8,7 @@ from link_rights import CODE, LARGE, NOT_ALLOWED, WOULD_NOT_WORK, deny, in_days,
 from link_visitor import death_of, is_cut_short, new_link
 from outcome import check, check_equal, run_test, wait_until
 from server import Server, pause
+from stolen import Owner
 
 DENIED = (403, "AccessDenied")
 
@@ -101,8 +102,9 @@ def codes(tenant, disk):
     token = show(disk, recoded)["url"].rpartition("/")[2].encode()
     tenant.server.stop()
     files = [path for path in tenant.server.directory.rglob("*") if path.is_file() and path.stat().st_size < 128 << 20]
-    check(any(disk.name.encode() in path.read_bytes() for path in files), "the server's files have the disk's name")
-    check_equal([path for path in files if token in path.read_bytes()], [], "the server's files that have the token")
+    read = Owner(tenant.server.drives).read
+    check(any(disk.name.encode() in read(path) for path in files), "the server's files have the disk's name")
+    check_equal([path for path in files if token in read(path)], [], "the server's files that have the token")
 
 
 def body(directory):

@@ -7,6 +7,7 @@ import stat
 from operator_cli import admin
 from outcome import check, check_equal, run_test, runs_on_temporary_storage
 from server import Server
+from stolen import Owner
 
 NO_CHANGE, REFUSED, CONFLICT, PARTIAL = 1, 5, 6, 8
 CONTENT = os.urandom(50_000)
@@ -25,7 +26,8 @@ def move_master_key(server, etc):
     def copies():
         return [drive for drive in server.drives if (drive / "master.key").exists()]
 
-    original, on_drives = (server.drives[0] / "master.key").read_text(), copies()
+    original, on_drives = (server.drives[0] / "master.key").read_bytes(), copies()
+    digits = Owner(server.drives).master_keys(server.drives[0])
     (etc / "foreign").write_text("5a" * 32)
     check("does not hold" in move(file=etc / "foreign", code=REFUSED), "another key is not named")
     check_equal((etc / "foreign").read_text(), "5a" * 32, "the file with another key")
@@ -34,7 +36,7 @@ def move_master_key(server, etc):
         check("temporary" in move(file=f"/dev/shm/gabion-test-{os.getpid()}", code=REFUSED), "a file in memory is not named")
 
     check(f"set GABION_MASTER_KEY_FILE={key}" in move(), "the variable is not named")
-    check_equal((key.read_text().split(), mode_of(key), mode_of(key.parent)), (original.split()[:1], 0o600, 0o700), "the file")
+    check_equal((key.read_text().split(), mode_of(key), mode_of(key.parent)), ([digits], 0o600, 0o700), "the file")
     environment.write_text("GABION_LOG_LEVEL=info")
     for _ in range(2):
         move("--config", str(etc / "gabion.toml"))
@@ -57,7 +59,7 @@ def move_master_key(server, etc):
     for flags in ((), ("--finish",)):
         move(*flags, code=NO_CHANGE)
     check(str(key) in move(file=etc / "second", code=REFUSED), "the file in use is not named")
-    (server.drives[0] / "master.key").write_text(original)
+    (server.drives[0] / "master.key").write_bytes(original)
     check("another key" in move("--finish", code=PARTIAL) and copies(), "a key that the file lacks is deleted")
     check_equal(key.read_text(), rotated, "the key after all repetitions")
     check_equal(server.restart().s3().get("data", "plan").body, CONTENT, "the object")

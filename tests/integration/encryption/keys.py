@@ -12,6 +12,7 @@ from types import SimpleNamespace
 from operator_cli import wait_code, wait_code_gone
 from outcome import check, check_equal, run_test, say, wait_until
 from server import ROOT, Server
+from stolen import Owner
 from tenancy import Admin, client, genuine
 
 
@@ -19,9 +20,10 @@ def files(server):
     return [path for drive in server.drives for path in drive.rglob("*") if path.is_file()]
 
 
-def content(path):
+def content(server, path):
+    """As somebody with the node key reads it."""
     try:
-        return path.read_bytes()
+        return server.owner.read(path)
     except FileNotFoundError:  # it was replaced meanwhile
         return b""
 
@@ -30,7 +32,7 @@ def wrapped_material(server, key_id):
     """The 60 bytes that the master key made of the key's first version, out of the record that names the key."""
     record = b"\x0a\x10" + bytes.fromhex(key_id)
     for path in files(server):
-        data = content(path)
+        data = content(server, path)
         at = data.find(record)
         if at >= 0:
             start = data.index(b"\x12\x3c", at) + 2
@@ -39,7 +41,7 @@ def wrapped_material(server, key_id):
 
 
 def traces(server, material):
-    return [str(path) for path in files(server) if material in content(path)]
+    return [str(path) for path in files(server) if material in content(server, path)]
 
 
 def key_id(admin, name):
@@ -47,7 +49,7 @@ def key_id(admin, name):
 
 
 def nothing_in_the_clear(server, admin):
-    """Small objects, large ones and parts. The search does find names, which are not encrypted."""
+    """Small objects, large ones and parts. The search does find names, which only the node key encrypts."""
     root = admin.key("tenant", "create", "discreet")
     s3, marker = client(server, root), os.urandom(32)
     check(s3.create_bucket("diary").ok, "a bucket")
@@ -171,7 +173,9 @@ def destroyed_bucket(directory):
             return sum(drive["shards"] or 0 for drive in drives())
         wait_until(lambda: shards() == 9, 10, "the drives tell what they have")
         server.stop()
-        old = SimpleNamespace(drives=[shutil.copytree(drive, directory / "old" / drive.name) for drive in server.drives])
+        server.owner = Owner(server.drives, master.read_text())
+        copies = [shutil.copytree(drive, directory / "old" / drive.name) for drive in server.drives]
+        old = SimpleNamespace(drives=copies, owner=server.owner)
         server.start()
         s3 = client(server, ROOT)
         receipt = genuine(server, admin, admin.run("destroy", "bucket", "plans", "--confirm", "plans"))
@@ -219,7 +223,7 @@ def deleted_tenant(server, admin):
 
 def body(directory):
     with Server(directory / "server", drives=3) as server:
-        admin = Admin(server)
+        admin, server.owner = Admin(server), Owner(server.drives)
         nothing_in_the_clear(server, admin)
         rotation(server, admin)
         disabling(server, admin)

@@ -12,6 +12,7 @@ from outcome import check, check_equal, need, run_test, say, wait_until
 from payload import stream
 from s3 import S3, Credentials
 from server import ROOT, Server, binary, free_port
+from stolen import Owner
 from totp import add_second_factor, one_time_code
 from vault import KEY, ROLE_ID, SECRET_ID, TOKEN, Vault
 
@@ -60,7 +61,7 @@ def by_vault(directory):
         with server:
             fill(server)
             check(kept(server, "master.key"), "the key of a node without Vault is on its drives")
-            plain = kept(server, "master.key")[0].read_text().split()[0]
+            plain = Owner(server.drives).master_keys(server.drives[0])
         server.arguments += ["--master-key", "vault", "--vault-address", f"https://127.0.0.1:{vault.port}", "--vault-key", KEY,
                              "--vault-ca-file", str(vault.certificate),
                              "--vault-role-id-file", str(directory / "role"), "--vault-secret-id-file", str(directory / "secret")]

@@ -9,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from outcome import check, check_equal, run_test, say
 from payload import stream
 from server import ROOT, Server
+from stolen import Owner
 from tenancy import Admin, client, genuine, let_in
 
 DATA = stream(1, 300_000)
@@ -107,8 +108,8 @@ def key_on_drives(directory):
         check(server.s3().get("plans", "one").body == DATA, "what was refused is destroyed")
         receipt = destroy(server, "bucket", "plans")
         server.stop()
+        server.environment = key_in_file(directory, Owner(server.drives).master_keys(server.drives[0]))
         for path in list(directory.glob("drive*/master.key")):
-            server.environment = key_in_file(directory, path.read_text().split()[0])
             path.unlink()
         server.start()
         admin.run("destroy", "tenant", "default", "--backups", "--dry-run", code=5)
