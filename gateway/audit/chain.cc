@@ -123,7 +123,7 @@ void Verifier::check_place(const Place& place) {
   if (place.sequence < expected) {
     problem(fmt::format("record {} comes after record {}", place.sequence, verdict_.last));
   } else if (place.previous == kNoHash) {
-    note(fmt::format("the log restarts at record {}: the node found no earlier records at startup", place.sequence));
+    problem(fmt::format("the log restarts at record {}: the node found no earlier records at startup", place.sequence));
   } else if (previous_.empty() || place.previous == previous_) {
     return;  // also where numbers were left out, as they are when a node starts
   } else if (place.sequence > expected) {
@@ -144,11 +144,10 @@ void Verifier::check_type(std::string_view line, const Record& record) {
     else problem(fmt::format("checkpoint {} is not signed by this key", sequence));
   } else if (record.type == kRemoved) {
     removed_through_ = std::max(removed_through_, find_number(line, "through").value_or(0));
-  } else if (record.type == kDriveLost) {
-    removed_through_ = std::max(removed_through_, find_number(line, "through").value_or(0));
-    note(fmt::format("a drive was lost before record {}, with records up to {}", sequence, removed_through_));
+  } else if (record.type == kGap) {
+    problem(fmt::format("records before {} may be missing: {}", sequence, find_text(line, "detail").value_or("")));
   } else if (record.type == kLost) {
-    note(fmt::format("{} records before record {} could not be written", find_number(line, "records").value_or(0), sequence));
+    problem(fmt::format("{} records before record {} could not be written", find_number(line, "records").value_or(0), sequence));
   } else if (const auto torn = find_number(line, "tornBytes"); record.type == kStart && torn) {
     note(fmt::format("the node restarted at record {} after a torn write: {} bytes before it are ignored",
                      sequence, *torn));

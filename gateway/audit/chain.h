@@ -25,7 +25,7 @@ inline constexpr std::string_view kCheckpoint = "checkpoint";
 inline constexpr std::string_view kStart = "start";      // the node started; all before it was found intact up to here
 inline constexpr std::string_view kStop = "stop";        // and ended in order
 inline constexpr std::string_view kLost = "lost";        // so many records could not be kept
-inline constexpr std::string_view kDriveLost = "drive-lost";  // and with it records up to this one
+inline constexpr std::string_view kGap = "gap";          // earlier records may be missing; "detail" says why
 inline constexpr std::string_view kRemoved = "removed";  // the records up to this one were removed, as they were old
 
 // The hash of a line as the next one has it. Without its newline.

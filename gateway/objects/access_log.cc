@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstring>
 
 #include "common/encoding.h"
 #include "common/link_token_filter.h"
@@ -30,8 +31,10 @@ std::string harmless(std::string_view text, char space) {
   std::string out;
   for (const char c : text) {
     const auto byte = static_cast<unsigned char>(c);
-    if (byte < 0x20 || byte == 0x7f || c == '"' || c == space) out += fmt::format("%{:02X}", byte);
-    else out.push_back(c);
+    if (byte < 0x20 || byte == 0x7f || c == '"' || c == space)
+      out += fmt::format("%{:02X}", byte);
+    else
+      out.push_back(c);
   }
   return out;
 }
@@ -75,7 +78,30 @@ void describe_bucket(const metadata::Bucket& bucket, AccessLine& line) {
 
 bool is_logged(const metadata::Bucket& bucket) { return document_revision(bucket, metadata::DOCUMENT_LOGGING) != 0; }
 
+// In the crash buffer, before the bucket's name, its owner and the line.
+struct AccessEntry {
+  metadata::BucketId bucket = 0;
+  WallMicros at = 0;
+  std::uint32_t name_size = 0, owner_size = 0;
+};
+
 }  // namespace
+
+void AccessLog::keep_in(std::unique_ptr<CrashBuffer> buffer) {
+  crash_buffer_ = std::move(buffer);
+  crash_buffer_->recover([this](std::uint64_t, std::string_view text) {
+    AccessEntry entry;
+    if (text.size() < sizeof entry) return;
+    std::memcpy(&entry, text.data(), sizeof entry);
+    text.remove_prefix(sizeof entry);
+    if (text.size() < std::size_t{entry.name_size} + entry.owner_size) return;
+    metadata::Bucket bucket;
+    bucket.set_id(entry.bucket);
+    bucket.set_name(std::string(text.substr(0, entry.name_size)));
+    bucket.set_owner(std::string(text.substr(entry.name_size, entry.owner_size)));
+    add(bucket, entry.at, text.substr(entry.name_size + entry.owner_size));
+  });
+}
 
 void AccessLog::add(const metadata::Bucket& bucket, WallMicros at, std::string_view line) {
   const WallMicros period = beginning_of_period(at, period_);
@@ -97,6 +123,10 @@ void AccessLog::add(const metadata::Bucket& bucket, WallMicros at, std::string_v
     logged.period = period;
   }
   logged.lines.append(line);
+  if (!crash_buffer_) return;
+  const AccessEntry entry{bucket.id(), at, static_cast<std::uint32_t>(bucket.name().size()),
+                          static_cast<std::uint32_t>(bucket.owner().size())};
+  crash_buffer_->append({{reinterpret_cast<const char*>(&entry), sizeof entry}, bucket.name(), bucket.owner(), line});
 }
 
 std::vector<LoggedRequests> AccessLog::take() {
@@ -106,7 +136,13 @@ std::vector<LoggedRequests> AccessLog::take() {
   requests_.clear();
   bytes_ = 0;
   bytes_of_.clear();
+  if (crash_buffer_) crash_buffer_->seal(1);
   return out;
+}
+
+void AccessLog::release() {
+  const std::lock_guard lock(mutex_);
+  if (crash_buffer_) crash_buffer_->release();
 }
 
 std::string AccessLine::text() const {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "common/bytes.h"
+#include "common/disk/crash_buffer.h"
 #include "common/metrics.h"
 #include "gateway/objects/serving/recording.h"
 #include "metadata/metadata.h"
@@ -40,9 +41,13 @@ class AccessLog {
   explicit AccessLog(WallMicros period) : period_(period) {}
   // `tell` is called, from any thread, when there is so much that it should be taken soon. Set before there are requests.
   void when_much(std::function<void()> tell) { tell_much_ = std::move(tell); }
+  // Keeps a copy of the lines there, and adds those that a killed run has left. Called before there are requests.
+  void keep_in(std::unique_ptr<CrashBuffer> buffer);
 
   void add(const metadata::Bucket& bucket, WallMicros at, std::string_view line);
   std::vector<LoggedRequests> take();
+  // What was taken is durable. Comes before the next take().
+  void release();
   const Counter& lost() const { return lost_; }
 
  private:
@@ -50,6 +55,7 @@ class AccessLog {
   std::function<void()> tell_much_ = [] {};
   std::mutex mutex_;
   // Guarded by mutex_.
+  std::unique_ptr<CrashBuffer> crash_buffer_;
   std::map<std::pair<metadata::BucketId, WallMicros>, LoggedRequests> requests_;
   std::size_t bytes_ = 0;
   std::map<std::string, std::size_t> bytes_of_;  // by owner

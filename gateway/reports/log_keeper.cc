@@ -68,6 +68,7 @@ task<Result<void>> LogKeeper::write(Context ctx) {
     for (const auto& written : co_await gather(std::move(writes))) CO_CHECK(written);
     waiting_.resize(first);
   }
+  log_.release();
   co_return Result<void>();
 }
 

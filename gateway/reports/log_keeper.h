@@ -1,4 +1,4 @@
-// LogKeeper writes down every few seconds what one gateway has logged for the access logs of buckets: `kill -9` loses no more
+// LogKeeper writes down every few seconds what one gateway has logged for the access logs of buckets: a power cut loses no more
 // than that. A page has the lines of one bucket and says where they are to go, so it is delivered whatever becomes of the
 // bucket. Everything handed in outlives it.
 #pragma once

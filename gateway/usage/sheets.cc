@@ -1,12 +1,10 @@
 #include "gateway/usage/sheets.h"
 
 #include <fcntl.h>
-#include <sys/file.h>
 #include <sys/mman.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
-#include <system_error>
+#include "common/disk/crash_buffer.h"
 
 namespace gabion::gateway::usage {
 namespace {
@@ -51,14 +49,9 @@ class SharedSheets final : public SheetMemory {
 
 Result<std::unique_ptr<SheetMemory>> open_shared_sheets(std::string_view owner) {
   std::string name = std::string(kSharedName).append(owner);
-  const int descriptor = ::shm_open(name.c_str(), O_RDWR | O_CREAT, 0600);
-  if (descriptor < 0) return Error(Errc::unavailable, "no shared memory: " + std::generic_category().message(errno));
-  struct stat found = {};
-  if (::flock(descriptor, LOCK_EX | LOCK_NB) != 0 || ::fstat(descriptor, &found) != 0 || found.st_uid != ::geteuid()) {
-    ::close(descriptor);
-    return Error(Errc::conflict, "another process or user holds the shared memory " + name);
-  }
-  return std::unique_ptr<SheetMemory>(std::make_unique<SharedSheets>(std::move(name), descriptor, found.st_size));
+  TRY(const int descriptor, open_shared_memory(name));
+  const off_t bytes = ::lseek(descriptor, 0, SEEK_END);
+  return std::unique_ptr<SheetMemory>(std::make_unique<SharedSheets>(std::move(name), descriptor, bytes));
 }
 
 }  // namespace gabion::gateway::usage

@@ -42,8 +42,8 @@ gateway::s3::Options s3_options_of(const Storage& storage) {
 NodeObjects::NodeObjects(Storage& storage, IoThreads& threads, gateway::iam::api::Sessions& sessions,
                          const gateway::iam::api::Backend& people)
     : options_(s3_options_of(storage)),
-      reports_({storage.config(), storage.self(), storage.metadata(), storage.data(), storage.clock(), storage.rng(),
-                options_.version_ids},
+      reports_({storage.config(), storage.cluster(), storage.self(), storage.metadata(), storage.data(), storage.clock(),
+                storage.rng(), options_.version_ids},
                [this](Context ctx, gateway::objects::Delivery delivery) { return deliver(*layer_, ctx, std::move(delivery)); }),
       watcher_(storage.metadata(), storage.clock()),
       trace_api_(storage.metadata(), storage.self(), storage.ask_other_node(), storage.clock()),

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "common/async.h"
+#include "common/log.h"
 
 namespace gabion::serve {
 namespace {
@@ -35,7 +36,11 @@ NodeReports::NodeReports(const ReportsNeeds& needs, gateway::reports::Deliver de
               fmt::format("{}-{:016x}", to_string(needs.self), needs.rng.next())),
       carrier_(books_, needs.metadata, needs.clock, deliver, carrier_options(needs.config, needs.self)),
       inventories_(needs.metadata, needs.clock, needs.rng, std::move(deliver), inventories_options(needs)),
-      thread_("reports", kReportsNiceness) {}
+      thread_("reports", kReportsNiceness) {
+  auto buffer = CrashBuffer::open(fmt::format("gabion-access1-{}-{}", needs.cluster.to_hex(), to_string(needs.self)));
+  if (!buffer) LOG(warn, "reports", "a crash would lose the last seconds of access logs", field("error", buffer.error().message));
+  if (buffer) access_log_.keep_in(*std::move(buffer));
+}
 
 void NodeReports::add_to(MetricsRegistry& registry) const {
   registry.add("gabion_access_log_lost_total", "Requests dropped from access logs because the write queue was full.", "",

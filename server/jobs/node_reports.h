@@ -16,6 +16,7 @@ class NodeReports {
  public:
   struct ReportsNeeds {
     const Config& config;
+    ClusterId cluster;
     NodeId self{};
     metadata::Metadata& metadata;
     gateway::data::DataStore& data;

@@ -37,18 +37,17 @@ std::string DriveWatch::final_problem(const LocalDrive& drive) const {
 }
 
 task<void> DriveWatch::follow_drive(LocalDrive& drive) {
+  if (node_.audit) node_.audit->follow_drives(node_.state());
   if (drive.up) {
     node_.layout->serve_local_drives();
     if (const auto applied = node_.layout->apply(node_.state()); !applied) {
       LOG(error, "serve", "cannot use a drive that is back", field("error", applied.error().message));
     }
-    if (node_.audit) node_.audit->log().take_back(drive.disk);
     node_.membership.save_soon();
     returned_();
     co_return;
   }
   node_.layout->lose(drive.id());
-  if (node_.audit) node_.audit->log().leave(drive.disk);
   if (!drive.is_lost || !drive.open.identity.metadata || node_.member() == nullptr) co_return;
   const auto moved = co_await node_.member()->fail_drive(drive.id(), drive.outage);
   // not_found: it has no part of the metadata yet.

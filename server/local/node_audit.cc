@@ -13,6 +13,8 @@
 #include "common/net/udp.h"
 #include "common/text.h"
 #include "gateway/http/address.h"
+#include "metadata/cluster/layout.h"
+#include "metadata/rollback.h"
 #include "server/admin/cluster/audit_documents.h"
 #include "server/admin/operation.h"
 #include "server/config/authorization_file.h"
@@ -23,7 +25,8 @@ namespace {
 namespace audit = gateway::audit;
 using gateway::http::Address;
 
-constexpr std::size_t kPageBytes = 512 * KiB;        // of records in one answer, which other nodes pass on as text in text
+constexpr std::size_t kPageBytes = 512 * KiB;  // of records in one answer, which other nodes pass on as text in text
+constexpr std::size_t kFewestLogCopies = 3;
 constexpr std::size_t kDatagramMax = 60'000;
 constexpr const char* kAuditLockFile = "audit.lock";  // of a directory of its own: two nodes must not write one log
 
@@ -75,9 +78,9 @@ struct Selection {
   std::string tenant;
   bool has(const audit::Record& record, std::string_view line) const {
     if ((since && record.place.time < *since) || (until && record.place.time >= *until)) return false;
+    if (record.type == audit::kGap || record.type == audit::kLost) return true;
     return tenant.empty() || audit::find_text(line, "tenant") == tenant || audit::find_text(line, "owner") == tenant;
   }
-  bool all() const { return !since && !until && tenant.empty(); }
 };
 
 Result<Selection> selection_in(const doc::AuditQuery& query) {
@@ -96,7 +99,7 @@ boost::json::object page_json(const audit::Page& page, const Selection& wanted) 
   bool more = !page.lines.empty();
   for (const std::string_view line : split(page.lines, '\n')) {
     const auto record = audit::parse_record(line);
-    if (line.empty() || (record ? !wanted.has(*record, line) : !wanted.all())) continue;
+    if (line.empty() || (record && !wanted.has(*record, line))) continue;
     out.lines.emplace_back(line);
   }
   // Records are in the order of their times, unless the clock was set: a page that begins too late is behind the last one.
@@ -105,6 +108,37 @@ boost::json::object page_json(const audit::Page& page, const Selection& wanted) 
   out.next = to_text(page.next);
   out.more = more;
   return doc::write(out);
+}
+
+// Metadata drives come first, as they are on different devices and awake anyway. Slow drives come last.
+std::vector<LocalDrive*> drives_for_log(const LocalDrives& drives) {
+  std::vector<LocalDrive*> out;
+  for (const auto& drive : drives.all()) out.push_back(drive.get());
+  std::ranges::stable_sort(
+      out, {}, [](const LocalDrive* drive) { return std::pair(drive->files.is_slow(), !drive->open.identity.metadata); });
+  return out;
+}
+
+// A system disk that also holds drives does not count as one, except for their folders.
+bool is_on_a_drive(const std::string& directory, const LocalDrives& drives) {
+  const std::string point = find_mount(directory).point;
+  return std::ranges::any_of(drives.all(), [&](const auto& drive) {
+    return is_stored_within(directory, drive->open.path) || (point.size() > 1 && find_mount(drive->open.path).point == point);
+  });
+}
+
+// What the drives hold from before the log was turned off or moved to a directory.
+void encrypt_unused_log(const NodeAuditOptions& options) {
+  if (!options.key.is_set()) return;
+  audit::Keeping keeping;
+  keeping.key = options.key;
+  for (Disk* disk : options.drives.disks()) {
+    const auto names = disk->list(audit::kFolder);
+    if (!names || std::ranges::none_of(*names, [](const std::string& name) { return name.ends_with(audit::kPlaintextSuffix); }))
+      continue;
+    audit::SegmentWriter unused({{disk}}, keeping, options.clock);
+    while (block_on(options.readers, unused.repair_one(options.readers))) continue;
+  }
 }
 
 }  // namespace
@@ -118,9 +152,10 @@ task<Result<boost::json::object>> answer_without_log(NodeId self, boost::json::o
 }
 
 Result<std::unique_ptr<NodeAudit>> NodeAudit::open(NodeAuditOptions options) {
+  if (options.config.audit_log == "off" || !options.config.audit_directory.empty()) encrypt_unused_log(options);
   if (options.config.audit_log == "off") return std::unique_ptr<NodeAudit>();
   std::unique_ptr<NodeAudit> out(new NodeAudit(options));
-  std::vector<Disk*> disks = options.drives;
+  std::vector<Disk*> disks = options.drives.disks();
   if (!options.config.audit_directory.empty()) {
     TRY_OK(check_outlasts_service(options.config.audit_directory));
     if (const std::string_view why = why_temporary(temporary_file_system(options.config.audit_directory)); !why.empty()) {
@@ -132,7 +167,7 @@ Result<std::unique_ptr<NodeAudit>> NodeAudit::open(NodeAuditOptions options) {
     out->directory_ = std::move(*directory);
     disks = {out->directory_.get()};
   }
-  TRY_OK(out->open_log(disks));
+  TRY_OK(out->open_log());
   TRY_OK(out->open_receivers(disks));
   out->register_metrics();
   return out;
@@ -140,8 +175,7 @@ Result<std::unique_ptr<NodeAudit>> NodeAudit::open(NodeAuditOptions options) {
 
 NodeAudit::NodeAudit(const NodeAuditOptions& options) : options_(options), key_({options.signing_seed}, options.cluster) {}
 
-Result<void> NodeAudit::open_log(std::vector<Disk*> disks) {
-  if (disks.empty()) return Error(Errc::invalid, "there is no drive for the audit log: set audit.directory");
+Result<void> NodeAudit::open_log() {
   const Config& config = options_.config;
   audit::LogOptions log;
   log.node = options_.self;
@@ -149,6 +183,21 @@ Result<void> NodeAudit::open_log(std::vector<Disk*> disks) {
   log.strict = config.audit_on_failure == "refuse";
   log.keeping.time = std::chrono::seconds(config.audit_keep_seconds);
   log.keeping.bytes = config.audit_keep_bytes;
+  log.keeping.key = options_.key;
+  audit::LogDisks disks;
+  if (directory_) {
+    disks.staying = {directory_.get()};
+    log.keeping.is_plaintext = !is_on_a_drive(config.audit_directory, options_.drives);
+    log.keeping.witnesses = options_.drives.metadata_disks();
+  } else {
+    for (LocalDrive* drive : drives_for_log(options_.drives)) disks.staying.push_back(&drive->disk);
+    disks.copies = std::max(kFewestLogCopies, options_.drives.metadata_disks().size());
+    dropped_ = disks.staying;
+  }
+  if (disks.staying.empty()) return Error(Errc::invalid, "there is no drive for the audit log: set audit.directory");
+  auto buffer = CrashBuffer::open(fmt::format("gabion-audit1-{}-{}", options_.cluster.to_hex(), to_string(options_.self)));
+  if (!buffer) LOG(warn, "audit", "a crash would lose the last second of audit records", field("error", buffer.error().message));
+  if (buffer) log.crash_buffer = *std::move(buffer);
   log_ = std::make_unique<audit::Log>(std::move(log), std::move(disks), key_, writer_.executor(), options_.clock);
   return {};
 }
@@ -191,8 +240,8 @@ void NodeAudit::add_receiver(std::string name, std::unique_ptr<audit::Receiver> 
   audit::ShipperOptions shipper;
   shipper.name = std::move(name);
   receivers_.push_back(std::move(receiver));
-  shippers_.push_back(std::make_unique<audit::Shipper>(std::move(shipper), *log_, disks, *receivers_.back(), options_.readers,
-                                                       options_.clock));
+  shippers_.push_back(
+      std::make_unique<audit::Shipper>(std::move(shipper), *log_, disks, *receivers_.back(), options_.readers, options_.clock));
 }
 
 void NodeAudit::start() {
@@ -210,12 +259,43 @@ task<void> NodeAudit::stop() {
   co_await run_on(sender_->executor(), sweeping_.close());
 }
 
-std::uint64_t NodeAudit::plaintext_bytes() const { return directory_ ? 0 : log_->bytes_behind({}); }
+void NodeAudit::follow_drives(const metadata::ClusterState& state) {
+  audit::LogDisks disks;
+  if (directory_) {
+    disks.staying = {directory_.get()};
+  } else {
+    for (LocalDrive* drive : drives_for_log(options_.drives)) {
+      std::erase(dropped_, &drive->disk);
+      const metadata::DriveInfo* const info = metadata::cluster::find_drive(state, drive->id());
+      const bool stays = info != nullptr && !info->draining() && !info->out() && drive->takes_writes();
+      // A drive whose engine could not be opened may still have the only copy.
+      if (drive->up || (!drive->store && !drive->is_lost)) (stays ? disks.staying : disks.leaving).push_back(&drive->disk);
+    }
+    disks.leaving.insert(disks.leaving.end(), dropped_.begin(), dropped_.end());
+    disks.copies = std::max({kFewestLogCopies, options_.drives.metadata_disks().size(), std::size_t{state.parity_shards()} + 1});
+  }
+  if (std::exchange(followed_, disks) != disks) log_->use_disks(std::move(disks), options_.readers);
+}
+
+// Health reports the rollback itself.
+void NodeAudit::follow(const metadata::Record& record) {
+  metadata::Rollback rollback;
+  if (record.key() != metadata::kRollbackRecord || !rollback.ParseFromString(record.value())) return;
+  if (rollback.noticed_us() <= rollbacks_through_) return;
+  rollbacks_through_ = rollback.noticed_us();
+  audit::Event gap;
+  gap.type = audit::kGap;
+  gap.detail = "the cluster was rolled back";
+  log_->record(gap);
+}
+
+std::uint64_t NodeAudit::plaintext_bytes() const { return log_->plaintext_bytes(); }
 
 void NodeAudit::register_metrics() {
   MetricsRegistry& registry = options_.registry;
   registry.add("gabion_audit_records_total", "Records submitted to the audit log.", "", log_->records());
-  registry.add("gabion_audit_lost_total", "Audit records dropped for lack of space.", "", log_->lost());
+  registry.add("gabion_audit_lost_total", "Audit records dropped for lack of space. A gap of unknown size counts as one.", "",
+               log_->lost());
   registry.add("gabion_audit_works", "Whether the audit log can be written.", "", [this] { return log_->works() ? 1.0 : 0.0; });
   for (const auto& shipper : shippers_) {
     registry.add("gabion_audit_unsent_bytes", "Bytes of audit records not yet delivered to a receiver.",

@@ -2,6 +2,7 @@
 // tells operators how the log is and what is in it, on any thread. Everything in the options outlives it.
 #pragma once
 
+#include <atomic>
 #include <boost/json/object.hpp>
 #include <memory>
 #include <vector>
@@ -13,6 +14,8 @@
 #include "common/net/deadline_sweeper.h"
 #include "gateway/audit/log.h"
 #include "gateway/audit/shipper.h"
+#include "metadata/records.pb.h"
+#include "server/cluster/local_drives.h"
 #include "server/config/config.h"
 #include "server/config/threads.h"
 
@@ -23,7 +26,8 @@ struct NodeAuditOptions {
   NodeId self{};
   ClusterId cluster;
   SecretKey signing_seed;  // see audit_key.h
-  std::vector<Disk*> drives;
+  NodeKey key;
+  const LocalDrives& drives;
   Executor readers;  // may block
   Clock& clock;
   MetricsRegistry& registry;
@@ -40,6 +44,10 @@ class NodeAudit {
   task<void> stop();  // returns when all is durable; nothing is recorded any more
 
   gateway::audit::Log& log() { return *log_; }
+  // Moves the log's copies as the drives change. For the executor of the drives.
+  void follow_drives(const metadata::ClusterState& state);
+  // Any record of group 0 that has changed. A rollback of the cluster is a gap in the log.
+  void follow(const metadata::Record& record);
   // What is left to encrypt on the drives. Does not block.
   std::uint64_t plaintext_bytes() const;
   // What `gabion admin audit` asks of a node. Without a "cursor": how the log is. With one, "" for the beginning: a page of its
@@ -48,7 +56,7 @@ class NodeAudit {
 
  private:
   explicit NodeAudit(const NodeAuditOptions& options);
-  Result<void> open_log(std::vector<Disk*> drives);
+  Result<void> open_log();
   Result<void> open_receivers(const std::vector<Disk*>& disks);
   void add_receiver(std::string name, std::unique_ptr<gateway::audit::Receiver> receiver, const std::vector<Disk*>& disks);
   void register_metrics();
@@ -57,6 +65,9 @@ class NodeAudit {
   const NodeAuditOptions options_;
   const gateway::audit::SigningKey key_;
   std::unique_ptr<PosixDisk> directory_;  // where one is configured
+  std::vector<Disk*> dropped_;            // drives that the cluster no longer had at the start
+  std::optional<gateway::audit::LogDisks> followed_;
+  std::atomic<WallMicros> rollbacks_through_{options_.clock.wall()};  // earlier ones are in the log
   std::unique_ptr<gateway::audit::Log> log_;
   IoThread writer_{"audit"};  // ends before the log goes
 

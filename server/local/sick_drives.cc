@@ -60,9 +60,7 @@ task<Result<void>> SickDrives::step(Context) {
   size_rocks_thread_pools(std::ranges::any_of(node_.drives.all(), is_stalling));
   if (sick_count() < sick_before) recovered_();
   if (node_.member() != nullptr) node_.member()->avoid_sick_drives();
-  for (const auto& drive : node_.drives.all()) {
-    if (node_.audit && drive->files.is_slow() && sick_count() > sick_before) node_.audit->log().avoid(drive->disk);
-  }
+  if (node_.audit) node_.audit->follow_drives(node_.state());
   co_return Result<void>();
 }
 

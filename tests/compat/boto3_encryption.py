@@ -4,6 +4,7 @@ import hashlib
 import os
 
 from client import MIB, Client, client_test
+from operator_cli import admin
 from outcome import check, check_equal, wait_until
 from payload import stream
 from score import passed
@@ -84,10 +85,12 @@ def kms(s3, server, work):
 def check_silence(server, key):
     """Neither the log, at its most talkative, nor the audit log has the key in any form."""
     import base64
-    logs = [server.log_path, *(path for drive in server.drives for path in (drive / "audit").glob("**/*") if path.is_file())]
-    check(len(logs) > 1, "there is no audit log")
-    text = b"".join(path.read_bytes() for path in logs)
-    check(b"PutObject" in text, "the logs have nothing of the requests")
+
+    def export():
+        text = admin(server, "audit", "export").stdout
+        return text if '"key":"default"' in text else None
+
+    text = server.log_path.read_bytes() + wait_until(export, 30, "the audit log has the requests", step=0.2).encode()
     for form in (key, base64.b64encode(key), key.hex().encode()):
         check(form not in text, "a client's key is in a log")
 

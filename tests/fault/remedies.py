@@ -202,7 +202,7 @@ def audit_log(directory):
         wait_code_gone(server, "AUDIT_FAILING")
         check("AUDIT_LOST" in codes(wait_settled(server.restart(), healthy=False)), "a restart has ended the alarm")
         admin(server, "health", "acknowledge", "AUDIT_LOST")
-        wait_well(server)
+        wait_code_gone(server, "AUDIT_LOST")
         check("only AUDIT_LOST" in admin(server, "health", "acknowledge", "NODE_DOWN", code=None).stderr, "any code is taken")
 
 

@@ -24,8 +24,9 @@ def unsettled(status, healthy):
     if status is None:
         return ["no node reports the status"]
     reasons = [f"the {job['type']} job {job['name']} is {job['state']}" for job in status["jobs"]]
+    # AUDIT_LOST reports a past event, such as a start from drives that were copied while the node ran.
     reasons += [f"{problem['code']}: {problem['message']}" for problem in status["problems"]
-                if healthy or problem["code"] in ("REPAIR_WAITING", "STATUS_INCOMPLETE")]
+                if (healthy and problem["code"] != "AUDIT_LOST") or problem["code"] in ("REPAIR_WAITING", "STATUS_INCOMPLETE")]
     if healthy and not status["redundancy"]["known"]:
         reasons.append("the redundancy is not known")
     return reasons

@@ -90,6 +90,7 @@ async function auditLog() {
   const page = await open(given.root, "/cluster/audit?tenant=acme");
   const subjects = () => page.locator("tbody .small").filter({ hasText: "logged" }).allTextContents();
   await eventually(subjects, [...HOSTILE_NAMES.map((name) => `logged/${name}`).reverse(), "logged"]);
+  await page.getByText("Records of n1 may be missing").waitFor();
   await inspect(page, "cluster-audit");
   assert.match(await shell(await page.locator(".copyable code").textContent()), /"key":"missing"/);
   await page.getByLabel("Show").selectOption("Failures");

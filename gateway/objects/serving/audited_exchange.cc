@@ -36,6 +36,12 @@ void AuditedExchange::release_headers() {
 
 task<Result<void>> AuditedExchange::respond(int status, std::string body) {
   if (waits(status)) return respond_when_kept(status, std::move(body));
+  // A kill right after the response must not lose the record of a change.
+  if (trail_ != nullptr && call_ != nullptr && !recorded_ && status < 400 && changes_something(*call_)) {
+    Summary summary = call_->summary();
+    summary.claimed_key.clear();  // it is not checked yet, and could be a secret
+    finish(summary, {status, {}, bytes_in(), body.size()});
+  }
   release_headers();
   return inner_.respond(status, std::move(body));
 }

@@ -61,7 +61,10 @@ audit::Event Responder::event(int status) const {
 }
 
 task<Result<void>> Responder::record_before_response(int status) {
-  if (site_.audit == nullptr || !site_.audit->is_strict()) co_return Result<void>();
+  if (site_.audit == nullptr || !site_.audit->is_strict()) {
+    this->record(status);
+    co_return Result<void>();
+  }
   const audit::Event record = event(status);
   recorded_ = site_.audit->works() && co_await site_.audit->record_durably(std::span(&record, 1));
   if (recorded_) co_return Result<void>();

@@ -1,5 +1,6 @@
 // Measures, in processor time, what the record of a small GET costs the thread of the request, and what it costs the writer of
-// the log to chain it, hash it and write it.
+// the log to chain it, hash it, and encrypt and write three copies.
+#include <array>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <cstdio>
@@ -42,9 +43,12 @@ gateway::audit::Event small_get() {
 }  // namespace
 
 int main() {
-  const test::TempDir directory;
-  const auto disk = PosixDisk::open_root(directory.path());
-  GABION_CHECK(disk.has_value(), "a temporary directory must be usable");
+  const std::array<test::TempDir, 3> directories;
+  std::vector<std::unique_ptr<PosixDisk>> opened;
+  gateway::audit::LogDisks disks{.staying = {}, .copies = directories.size()};
+  for (const test::TempDir& directory : directories) {
+    disks.staying.push_back(opened.emplace_back(*PosixDisk::open_root(directory.path())).get());
+  }
   RealClock clock;
   SystemRng rng;
   asio::io_context io(1);
@@ -53,7 +57,10 @@ int main() {
   const gateway::audit::SigningKey key(SecretKey::random(rng), ClusterId{});
   gateway::audit::LogOptions options;
   options.node = NodeId{1};
-  gateway::audit::Log log(options, {disk->get()}, key, io.get_executor(), clock);
+  options.keeping.key.set(SecretKey::random(rng), rng);
+  options.crash_buffer = *CrashBuffer::open("gabion-audit-bench");
+  gateway::audit::Log log(options, disks, key, io.get_executor(), clock);
+  log.start();
   const gateway::audit::Event event = small_get();
   const double writer_start = block_on(io.get_executor(), offload(io.get_executor(), cpu_seconds));
   double recording = 0;

@@ -43,5 +43,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   write(input);
   (void)original_bytes(input);
   (void)parse_cursor(input);
+  (void)parse_segment_list(input);
   return 0;
 }

@@ -1,5 +1,5 @@
 """The audit log of a real server: what is in it, who gets copies of it (a webhook over TLS that fails at first, a syslog server),
-that `gabion admin audit` shows and exports it, and that verify finds what somebody did to its files."""
+that `gabion admin audit` shows and exports it, and that verify finds what somebody did to it."""
 
 import http.server
 import json
@@ -111,7 +111,7 @@ def what_is_recorded(server):
     check(own and all(r["tenant"] == "default" for r in own), "the records of a tenant")
     check_equal(exported(server, "--until", "2001-01-01"), [], "records from before there was a server")
     audit(server, "export", "--since", "sometime", code=2)
-    text = "".join(path.read_text() for path in segments(server))
+    text = audit(server, "export")
     check(ROOT.secret_key not in text and "Signature" not in text, "a secret is in the log")
     say("every request and every action is recorded")
 
@@ -127,39 +127,32 @@ def copies(server, webhook, syslog):
     say("a webhook and a syslog server have copies")
 
 
-def segments(server):
-    return sorted(path for drive in server.drives for path in (drive / "audit").glob("*.jsonl"))
-
-
 def tampering(server, webhook):
-    """Each change is made while the server is down, and undone."""
     key = json.loads(audit(server, "--json", "status"))["items"][0]["publicKey"]
     audit(server, "verify", "--key", key)
     audit(server, "verify", "--key", "0" * 64, code=1)
-    server.stop()
-    known = server.directory / "known"
+    lines = audit(server.restart(), "export").splitlines(keepends=True)
+    while json.loads(lines[-1])["type"] != "checkpoint":
+        lines.pop()
+    known, export = server.directory / "known", server.directory / "export"
     known.write_text("\n".join(webhook.lines))
-    piped = audit(server, "verify", "--key", key, *segments(server)).split("\t")
+    export.write_text("".join(lines))
+    piped = audit(server, "verify", "--key", key, export).split("\t")
     check_equal(piped[:2], ["n1", "intact"], "the verdict in a pipe")
-    shown = on_terminal(server, "audit", "verify", "--key", key, *map(str, segments(server)))
+    shown = on_terminal(server, "audit", "verify", "--key", key, str(export))
     check_equal(shown.splitlines()[0], f"n1 is intact: {piped[2].split()[0]} records, all signed", "the verdict at a terminal")
-    first, newest = segments(server)[0], segments(server)[-1]
-    original = first.read_text()
-    lines = original.splitlines(keepends=True)
     at = next(i for i, line in enumerate(lines) if "PutObject" in line)
     for what, changed in (("changed", [*lines[:at], lines[at].replace("PutObject", "GetObject"), *lines[at + 1:]]),
                           ("removed", lines[:at] + lines[at + 1:]),
                           ("reordered", [*lines[:at], lines[at + 1], lines[at], *lines[at + 2:]])):
-        first.write_text("".join(changed))
-        output = audit(server, "verify", "--key", key, *segments(server), code=1)
+        export.write_text("".join(changed))
+        output = audit(server, "verify", "--key", key, export, code=1)
         check("NOT INTACT" in output, f"a record was {what}: {output}")
-    first.write_text(original)
-    newest.unlink()
-    server.start()
-    audit(server, "verify", "--key", key)  # the log itself cannot tell
-    output = audit(server, "verify", "--key", key, "--known", known, code=1)
+    export.write_text("".join(lines[:at]))
+    audit(server, "verify", "--key", key, export)  # the log itself cannot tell
+    output = audit(server, "verify", "--key", key, "--known", known, export, code=1)
     check("saved checkpoint" in output, f"the end was cut off, and a checkpoint that the webhook has tells: {output}")
-    say("verify finds what was done to the files")
+    say("verify finds what was done to the records")
 
 
 def body(directory):

@@ -2,6 +2,7 @@
 // could not be kept is said.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <catch2/catch_test_macros.hpp>
 
 #include "tests/sim/audit/rig.h"
@@ -12,11 +13,35 @@ namespace {
 using namespace std::chrono_literals;
 using test::Rig;
 
+bool has_finding(const Verdict& verdict, std::string_view text) {
+  return std::ranges::any_of(verdict.findings,
+                             [&](const Finding& finding) { return finding.text.find(text) != std::string::npos; });
+}
+
+bool has_only_power_cuts(const Verdict& verdict) {
+  return std::ranges::all_of(verdict.findings, [](const Finding& finding) {
+    return finding.kind == Finding::Kind::note || finding.text.find("lost power") != std::string::npos;
+  });
+}
+
+bool reveals(sim::SimDisk& disk, std::string_view text) {
+  return std::ranges::any_of(
+      disk.files(), [&](const std::string& path) { return read_file(disk, path, MiB)->find(text) != std::string::npos; });
+}
+
+// In several segments.
+std::set<std::string> record_many(Rig& rig) {
+  std::set<std::string> names;
+  for (int i = 0; i < 30; ++i) REQUIRE(rig.record_durably(*names.insert(fmt::format("secret-{}", i)).first));
+  return names;
+}
+
 // Records from several requests at once, with power cuts at any moment. Gives what was promised and is not there.
 std::size_t lost_by_power_cuts(std::uint64_t seed, bool syncs_lie) {
   Rig rig(seed);
   rig.options.keeping.segment_bytes = 3000;
   rig.options.checkpoint_records = 5;
+  if (seed % 2 == 0) rig.set_key();
   std::set<std::string> durable;
   for (int life = 0; life < 6; ++life) {
     rig.open();
@@ -25,8 +50,10 @@ std::size_t lost_by_power_cuts(std::uint64_t seed, bool syncs_lie) {
     Gate gate;
     for (int i = 0; i < 40; ++i) {
       const std::string name = fmt::format("{}-{}", life, i);
-      if (rig.world.rng().below(3) == 0) rig.record(name + "-soon");
-      else spawn(rig.world.executor(), gate, "request", rig.record_into(name, durable));
+      if (rig.world.rng().below(3) == 0)
+        rig.record(name + "-soon");
+      else
+        spawn(rig.world.executor(), gate, "request", rig.record_into(name, durable));
       if (rig.world.rng().below(4) == 0) rig.world.run_for(300ms);
     }
     rig.world.run(gate.close());
@@ -40,11 +67,7 @@ std::size_t lost_by_power_cuts(std::uint64_t seed, bool syncs_lie) {
   for (const std::string& name : durable) lost += kept.contains(name) ? 0 : 1;
   if (!syncs_lie) {
     INFO("seed " << seed);
-    for (const Finding& finding : verdict.findings) {
-      INFO(finding.text);
-      CHECK(finding.kind == Finding::Kind::note);
-    }
-    CHECK(verdict.intact());
+    CHECK(has_only_power_cuts(verdict));
   }
   return lost;
 }
@@ -117,7 +140,9 @@ TEST_CASE("what a failed sync has lost is written anew, at once") {
   rig.disk().crash(sim::Crash::drop_all);
   rig.open();
   CHECK(rig.keys() == std::set<std::string>{"a", "b", "c"});
-  CHECK(rig.verify().intact());
+  CHECK(rig.verify().problems == 1);
+  CHECK(has_finding(rig.verify(), "lost power"));
+  CHECK(rig.log->lost().value() == 1);
 }
 
 TEST_CASE("when a disk fails for good the log goes on on another one, at once") {
@@ -154,7 +179,8 @@ TEST_CASE("records that find no room are counted, and said once there is room ag
     if (parse_record(line)->type == kLost) said += find_number(line, "records").value_or(0);
   }
   CHECK(said == full.lost);
-  CHECK(rig.verify().intact());
+  CHECK(rig.verify().problems == 1);
+  CHECK(has_finding(rig.verify(), "could not be written"));
   CHECK(rig.disk().files().size() < 5);  // hundreds of attempts leave no files
 }
 
@@ -179,20 +205,96 @@ TEST_CASE("old segments go by size and by age, and the log says so first") {
   CHECK(rig.verify().intact());
 }
 
-TEST_CASE("a disk that was wiped is left alone once that is known, and the log says what is gone") {
+TEST_CASE("a disk that was wiped is left alone once that is known, and verify says what is gone") {
   Rig rig(1, 2);
   rig.open();
   REQUIRE(rig.record_durably("a"));
   rig.disk().wipe();
-  rig.log->leave(rig.disk());
+  rig.use_disks_from(1);
   CHECK(rig.record_durably("b"));
   rig.world.run_for(2s);
   CHECK(rig.disk().files().empty());
   CHECK(rig.keys() == std::set<std::string>{"b"});
-  const Verdict verdict = rig.verify();
-  CHECK(verdict.intact());
-  REQUIRE(verdict.findings.size() == 1);
-  CHECK(verdict.findings.front().text.find("a drive was lost") != std::string::npos);
+  CHECK_FALSE(rig.verify().intact());
+}
+
+TEST_CASE("a power cut at any point of the encryption loses no record, and the next run completes it") {
+  bool was_cut = true;
+  for (std::uint64_t cut = 0; was_cut; ++cut) {
+    for (const sim::Crash how : sim::kCrashes) {
+      INFO("cut " << cut);
+      Rig rig(cut + 1, 2);
+      rig.options.keeping.segment_bytes = 2000;
+      rig.open();
+      const auto names = record_many(rig);
+      REQUIRE(reveals(rig.disk(), "secret"));
+      REQUIRE(rig.disks[1]->files().empty());
+      rig.set_key();
+      rig.disk().cut_power_after(cut);
+      rig.disks[1]->cut_power_after(cut);
+      rig.world.run_for(5s);
+      was_cut = !rig.disk().powered();
+      rig.close();
+      for (const auto& disk : rig.disks) disk->crash(how);
+      rig.open();
+      rig.world.run_for(5s);
+      CHECK(rig.log->plaintext_bytes() == 0);
+      for (const auto& disk : rig.disks) CHECK_FALSE(reveals(*disk, "secret"));
+      rig.use_disks_from(1);
+      rig.world.run_for(1s);
+      REQUIRE(rig.keys() == names);
+      CHECK(has_only_power_cuts(rig.verify()));
+    }
+  }
+}
+
+TEST_CASE("a reader keeps its place when the segment is encrypted") {
+  Rig rig(1);
+  rig.open();
+  record_many(rig);
+  const auto first = rig.log->read({}, 1000), before = rig.log->read(first->next, 1000);
+  rig.set_key();
+  rig.world.run_for(5s);
+  REQUIRE(rig.log->plaintext_bytes() == 0);
+  CHECK(rig.log->read(first->next, 1000)->lines == before->lines);
+}
+
+TEST_CASE("a damaged copy is neither read nor copied, and damage to all copies shows") {
+  Rig rig(1, 4);
+  rig.set_key();
+  rig.open();
+  const auto names = record_many(rig);
+  rig.close();
+  const auto damage = [&](std::size_t disk, std::uint64_t offset) {
+    REQUIRE(rig.disks[disk]->flip_bit(rig.disks[disk]->files().front(), offset, 0));
+  };
+  for (std::size_t disk = 0; disk < 3; ++disk) damage(disk, 1000 * (disk + 1));
+  rig.open();
+  CHECK(rig.keys() == names);
+  rig.use_disks_from(1);
+  rig.world.run_for(5s);
+  rig.use_disks_from(3);
+  rig.world.run_for(1s);
+  CHECK(rig.keys() == names);
+  CHECK(rig.verify().intact());
+  damage(3, 1000);
+  CHECK_FALSE(rig.verify().intact());
+}
+
+TEST_CASE("segments that expired while a disk was absent do not return with it") {
+  Rig rig(1, 2);
+  rig.options.keeping.segment_bytes = 2000;
+  rig.options.keeping.bytes = 10'000;
+  rig.set_key();
+  rig.open();
+  REQUIRE(rig.record_durably("old"));
+  rig.use_disks_from(1);
+  for (int i = 0; i < 3; ++i) record_many(rig);
+  rig.world.run_for(5s);
+  rig.close();
+  rig.open();
+  CHECK_FALSE(rig.keys().contains("old"));
+  CHECK(rig.verify().intact());
 }
 
 TEST_CASE("a log whose disk came back empty begins anew, with numbers that were never used") {

@@ -27,11 +27,18 @@ struct Rig {
   ~Rig() { close(); }
 
   void open() {
-    std::vector<Disk*> all;
-    for (const auto& disk : disks) all.push_back(disk.get());
-    log = std::make_unique<Log>(options, all, key, world.executor(), world.clock());
+    log = std::make_unique<Log>(options, disks_from(0), key, world.executor(), world.clock());
     log->start();
+    use_disks_from(0);
   }
+  LogDisks disks_from(std::size_t first) const {
+    LogDisks out;
+    for (std::size_t i = first; i < disks.size(); ++i) out.staying.push_back(disks[i].get());
+    out.copies = 3;
+    return out;
+  }
+  void use_disks_from(std::size_t first) { log->use_disks(disks_from(first), world.executor()); }
+  void set_key() { options.keeping.key.set(master(), world.rng()); }
   void close() {
     if (log) world.run(log->stop());
     log.reset();

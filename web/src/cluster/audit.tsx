@@ -127,6 +127,7 @@ export function AuditPage() {
         {(data) => (
           <>
             {data.missing.length > 0 && <Notice tone="warning">{t("missingLogs", { nodes: data.missing.join(", ") })}</Notice>}
+            {data.gaps.length > 0 && <Notice tone="warning">{t("auditGaps", { nodes: data.gaps.join(", ") })}</Notice>}
             {data.cursors.size > 0 && (
               <Notice tone="warning">
                 <div class="row">

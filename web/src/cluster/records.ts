@@ -42,6 +42,8 @@ export interface Found {
   cursors: Map<string, string>;
   /** Nodes whose log is off or could not be read. */
   missing: string[];
+  /** Nodes whose log lacks records of the period. */
+  gaps: string[];
 }
 
 export const RECORDS_MAX = 2000;
@@ -50,6 +52,9 @@ const PAGES_MAX = 60;
 
 const READING_OPERATION = /^(get|head|list|describe|simulate|propfind|options|search)/i;
 const READING_PATH = /\/(plans|ok-to-stop|audit\/records|usage|bill|policy-test)$/;
+
+/** A record of a gap, or the line that stands for damaged ones. In a value, quotes are escaped. */
+const GAP = /"type":"(gap|lost|unreadable)"/;
 
 export const hasFailed = ({ status = 0, error }: AuditRecord) => status >= 400 || !!error;
 const isChange = ({ operation, type, path = "" }: AuditRecord) =>
@@ -71,6 +76,7 @@ function matching(lines: string[], { text, selection }: Search): AuditRecord[] {
     } catch {
       return []; // torn by a power loss; `gabion admin audit verify` reports it
     }
+    if (!fields.time) return [];
     const record = { ...fields, line };
     const selected = SELECTS[selection](record);
     const contains = () => Object.values(fields).some((value) => String(value).toLowerCase().includes(wanted));
@@ -79,12 +85,13 @@ function matching(lines: string[], { text, selection }: Search): AuditRecord[] {
 }
 
 export async function continueSearch(search: Search, before: Found, signal: AbortSignal): Promise<Found> {
-  const found = { ...before, cursors: new Map(before.cursors), missing: [...before.missing] };
+  const found = { ...before, cursors: new Map(before.cursors), missing: [...before.missing], gaps: [...before.gaps] };
   const readPage = async ([node, cursor]: [string, string]) => {
     const query = { node, cursor, since: found.since, until: found.until, tenant: search.tenant };
     const page = await post("audit/records", query).catch(() => void found.missing.push(node));
     if (page?.more) found.cursors.set(node, page.next);
     else found.cursors.delete(node);
+    if (!found.gaps.includes(node) && page?.lines.some((line) => GAP.test(line))) found.gaps.push(node);
     return matching(page?.lines ?? [], search);
   };
   for (let pages = 0; found.cursors.size > 0 && pages < PAGES_MAX && !signal.aborted; pages += found.cursors.size) {
@@ -108,6 +115,7 @@ export async function startSearch(search: Search, signal: AbortSignal): Promise<
     truncated: false,
     cursors: new Map(logs.filter(isReadable).map(({ node }) => [node, ""])),
     missing: logs.filter((log) => !isReadable(log)).map(({ node }) => node),
+    gaps: [],
   };
   return continueSearch(search, start, signal);
 }
