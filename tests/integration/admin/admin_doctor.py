@@ -64,12 +64,12 @@ def open_files(server):
 
 
 def mounts(server):
-    expect(server, "mounts", "MOUNTS_UNGUARDED")
-    server.arguments += ["--cluster-marker", str(on_another_device() / "marker")]
-    expect(server.restart(), "mounts", "MOUNTS_UNGUARDED")  # the marker is in memory
-    marker = server.directory / "marker"
-    is_system_disk = marker.parent.stat().st_dev == Path("/").stat().st_dev and not runs_on_temporary_storage()
-    server.arguments[-2:] = ["--cluster-marker", str(marker)] if is_system_disk else ["--cluster-create", "no"]
+    for unfit in ("/dev/null", str(on_another_device())):  # it cannot be written, and it is in memory
+        server.environment["XDG_STATE_HOME"] = unfit
+        expect(server.restart(), "mounts", "MOUNTS_UNGUARDED")
+    server.environment["XDG_STATE_HOME"] = str(server.directory / "state")
+    if server.directory.stat().st_dev != Path("/").stat().st_dev or runs_on_temporary_storage():
+        server.arguments += ["--cluster-create", "no"]
     expect(server.restart(), "mounts")
 
 
@@ -78,7 +78,7 @@ def master_key(server):
     check(s3.create_bucket("data").ok and s3.put("data", "plan", b"x" * 20_000).ok, "the upload failed")
     expect(server, "master-key", "MASTER_KEY_ON_DRIVES")
     beside = server.directory / "key"
-    beside.write_text((server.drives[0] / "master.key").read_text().splitlines()[0])
+    admin(server, "cluster", "move-master-key", str(beside))
     server.environment["GABION_MASTER_KEY_FILE"] = str(beside)
     server.restart()
     expect(server, "master-key", "MASTER_KEY_ON_DRIVES", "MASTER_KEY_BESIDE_DRIVE")

@@ -6,6 +6,7 @@ import signal
 
 from outcome import check, check_equal, run_test, say, wait_until
 from server import ROOT, Server
+from stolen import on_node
 
 
 def records(server, after=0):
@@ -32,9 +33,8 @@ def body(directory):
         for record in records(server):
             check(record.get("level") in ("debug", "info", "warn", "error"), f"level of {record}")
             check({"time", "module", "message"} <= record.keys(), f"fields of {record}")
-        keys = [d / "master.key" for d in server.drives if (d / "master.key").exists()]
-        secrets = [ROOT.secret_key, *[key.read_text().strip() for key in keys]]
-        check(len(secrets) > 1, "the generated master key is on the drives")
+        codes = [on_node(server, "recovery-code", *flags) for flags in ((), ("--for-peer",))]  # the node key and the master key
+        secrets = [ROOT.secret_key, *codes, *(code.replace("-", "") for code in codes)]
         check(not any(secret in text() for secret in secrets), "a secret is in the log")
         server.config_path.write_text('[log]\nlevel = "error"\n')
         server.signal(signal.SIGHUP)

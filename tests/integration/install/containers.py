@@ -13,7 +13,7 @@ UP, DOWN = ("up", "--detach", "--no-build", "--wait"), ("down", "--timeout=60")
 
 def check_one_node(engine):
     engine.compose(ONE, *UP)
-    keys = Credentials(*engine.compose(ONE, "exec", "-T", "gabion", "head", "-n1", "/data/credentials").strip().split(":"))
+    keys = Credentials(*engine.compose(ONE, "exec", "-T", "gabion", "gabion", "credentials").strip().split(":"))
     check(published(9000, keys).create_bucket("kept").ok and published(9000, keys).put("kept", "key", b"content").ok, "the upload")
     engine.compose(ONE, *DOWN)
     engine.compose(ONE, *UP)

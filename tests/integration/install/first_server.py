@@ -1,6 +1,6 @@
 """Runs the command blocks of "A production server from start to finish" twice, as printed, against the Debian package. It then
-replaces a drive and restores a file. Namespaces provide the page's ports, host names and paths, and loop devices its drives.
-Pebble stands in for Let's Encrypt, and tests/support/systemctl.py for systemd."""
+replaces a drive, moves the master key and restores a file. Namespaces provide the page's ports, host names and paths, and loop
+devices its drives. Pebble stands in for Let's Encrypt, and tests/support/systemctl.py for systemd."""
 
 import json
 import os
@@ -20,7 +20,7 @@ from s3 import S3, Credentials
 from server import binary
 
 HOST, TRUSTED = "files.example.com", Path("/etc/ssl/test-authorities.pem")
-SECRETS = [Path("/etc/gabion/keys/master"), Path("/etc/gabion/backup-passphrase")]
+MASTER_KEY, PASSPHRASE = Path("/etc/gabion/keys/master"), Path("/etc/gabion/backup-passphrase")
 ENVIRONMENT = {"PATH": "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/run", "CURL_CA_BUNDLE": str(TRUSTED)}
 # Gabion would report its own folders as temporary if they were on the overlay.
 MACHINE = """
@@ -93,11 +93,18 @@ def follow_page(directory, is_repeated):
     """The page shows the output of the first run."""
     with Terminal(directory, ENVIRONMENT, SECRET) as terminal:
         page = Page("operate/first-server.md", terminal)
-        values = {"(?s)(.*move-master-key.*)": r"\1 || [ $? = 1 ]"} if is_repeated else {}
-        printed = [page.follow(step.section, 1, values) for step in list(page.steps)]
+        printed = [page.follow(step.section, 1) for step in list(page.steps)]
     if not is_repeated:
         page.finish()
     return "\n".join(printed)
+
+
+def move_master_key(directory):
+    """A second run changes nothing, and exits with 1."""
+    with Terminal(directory, ENVIRONMENT) as terminal:
+        for values in ({}, {"$": " || [ $? = 1 ]"}):
+            Page("operate/keys.md", terminal).follow("Move the master key off the drives", values=values)
+    gabion("admin cluster rotate-master-key --wait")
 
 
 def findings():
@@ -126,8 +133,8 @@ def on_machine(directory):
         redirect_to(pebble, mail)
         printed = follow_page(directory, is_repeated=False)
         check("Test" in mail.next().subject, "no test message has arrived")
-        saved = [path.read_text() for path in SECRETS]
-        check(all(each.strip() in printed for each in saved), "the page does not show the final secrets")
+        saved = PASSPHRASE.read_text()
+        check(saved.strip() in printed, "the page does not show the passphrase")
         key = Credentials(*(re.search(rf"(?m)^{name} key +(\S+)$", printed)[1] for name in ("access", "secret")))
         s3 = S3(HOST, 443, key, tls=ssl.create_default_context(cafile=TRUSTED))
         files = {f"2027/{size}.jpg": os.urandom(size) for size in (100, 100_000, 10_000_000)}
@@ -140,13 +147,15 @@ def on_machine(directory):
         check(s3.delete("photos", "2027/100000.jpg").ok, "the deletion failed")
         gabion(f"admin backup restore main --bucket photos --key 2027/100000.jpg --at {moment} --in-place --wait --yes")
 
+        root = gabion("credentials")
+        move_master_key(directory)
         check_equal(shell("systemctl restart gabion").stdout, "", "the restart")
         s3.close()
         check_equal([name for name, data in files.items() if s3.get("photos", name).body != data], [], "files that differ")
-        check_equal([path.read_text() for path in SECRETS], saved, "the secrets")
-        check_equal([path.stat().st_mode & 0o777 for path in SECRETS], [0o600, 0o600], "their modes")
+        check_equal((PASSPHRASE.read_text(), gabion("credentials")), (saved, root), "the secrets")
+        check_equal([path.stat().st_mode & 0o777 for path in (MASTER_KEY, PASSPHRASE)], [0o600, 0o600], "the modes of the secrets")
         check_equal(list(Path("/mnt").glob("*/master.key")), [], "keys on the drives")
-        check("photos" in gabion(f"backup ls --from /mnt/backup/gabion --passphrase-file {SECRETS[1]}"), "the backup lacks the bucket")
+        check("photos" in gabion(f"backup ls --from /mnt/backup/gabion --passphrase-file {PASSPHRASE}"), "the backup lacks the bucket")
         wait_until(lambda: not findings(), 60, "the doctor is clean", step=1)
 
 

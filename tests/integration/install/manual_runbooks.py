@@ -60,7 +60,7 @@ def new_node(home, name, drives):
 
 
 def root_client():
-    return S3("127.0.0.1", 9000, Credentials(*Path("/mnt/drive1/credentials").read_text().split()[0].split(":")))
+    return S3("127.0.0.1", 9000, Credentials(*output_of(binary(), "credentials", env={}).strip().split(":")))
 
 
 def store_photos():
@@ -236,6 +236,7 @@ def keys_and_targets(home, terminal):
     with node:
         wait_healthy(terminal)
         production.follow("The checklist", values={"$": " || [[ $? =~ ^(8|11)$ ]]"})
+        keys.follow("Save the recovery code", values={"--confirm": "--confirm <<<" + terminal.run("gabion recovery-code | cat")})
         keys.follow("Rotate the master key")
         create_tenant(terminal, "photos")
         deletion.follow("Destroy a bucket, an object or a tenant")
@@ -248,7 +249,7 @@ def keys_and_targets(home, terminal):
         places.follow("Unsafe targets")
         wait_healthy(terminal)
     production.finish()
-    keys.finish("Move the master key off the drives")  # first_server.py runs the same commands from its page
+    keys.finish("Move the master key off the drives")  # first_server.py runs these against the package
     deletion.finish("Receipts", "Destroy the data in backups too", "Trim the Vault key")
     places.finish()
 

@@ -14,7 +14,7 @@ INSTALL = """
 """
 GUEST = r"""
     s3() {
-      curl -sSf --aws-sigv4 aws:amz:us-east-1:s3 --user "$(head -n 1 /var/lib/gabion/drive/credentials)" \
+      curl -sSf --aws-sigv4 aws:amz:us-east-1:s3 --user "$(gabion credentials)" \
         -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' "${@:2}" "http://127.0.0.1:9000/$1"
     }
     trap 'journalctl -u gabion --no-pager -o cat -n 8' ERR
