@@ -74,8 +74,9 @@ async function firstSteps() {
   await inspect(page, "setup-brand");
   await submit(page, "Save");
   for (const name of ["Your own account", "Colleagues", "Name and logo"]) await see(step(page, name), "Done");
-  await button(page, "Show how to move it").click();
-  await inspect(page, "setup-master-key");
+  await button(page, "Show the protection").click();
+  await see(dialog(page), "a stolen drive reveals names and keys");
+  await inspect(page, "setup-theft");
   await submit(page, "Close");
   await button(page, "Add a backup").click();
   await fill(dialog(page), { Name: "main", Directory: given.backup, Passphrase: PASSWORD, "Repeat the passphrase": PASSWORD });

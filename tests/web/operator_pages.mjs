@@ -94,6 +94,22 @@ async function doctor() {
   assert.equal(await page.getByText("Passed").count(), 0, "an earlier result is still shown");
 }
 
+/** A test's drives share a device, so the advice for a single drive needs a changed answer. */
+async function theft() {
+  const page = await open(given.root, "/cluster");
+  await page.getByText(/on a device of its own\.$/).waitFor();
+  await inspect(page, "cluster-theft");
+  await page.route("**/admin/cluster", async (route) => {
+    const response = await route.fetch();
+    const exposure = "a stolen drive reveals names and keys until you save the code of: gabion recovery-code";
+    await route.fulfill({ response, json: { ...(await response.json()), exposure } });
+  });
+  await go(page, "/cluster/keys");
+  await page.getByText("gabion recovery-code --confirm").waitFor();
+  await inspect(page, "cluster-recovery-code");
+  await page.unrouteAll({ behavior: "ignoreErrors" });
+}
+
 async function onAPhoneInChinese() {
   const page = await open(given.root, "/cluster/classes", { language: "zh-CN", phone: true });
   for (const [name, title] of Object.entries({ classes: "存储类别", keys: "加密密钥", doctor: "体检", upgrade: "升级" })) {
@@ -131,7 +147,7 @@ const suppliedMasterKey = () =>
   });
 
 const groups = {
-  basics: [classes, tenantKeys, doctor],
+  basics: [classes, tenantKeys, doctor, theft],
   phone: [onAPhoneInChinese],
   master_key: [storedMasterKey, suppliedMasterKey],
 };

@@ -6,7 +6,9 @@ import { commandLine, ServerText } from "./action";
 import { get, REFRESH_MS } from "./api";
 import { BackupsCard } from "./backups";
 import { CapacityCard } from "./capacity";
+import { Exposure } from "./exposure";
 import { JobProgress } from "./job";
+import { t as keyText } from "./key_texts";
 import { explain } from "./problems";
 import { t } from "./texts";
 import { TrafficSummary } from "./traffic";
@@ -151,6 +153,9 @@ function Status({ status }: { status: Admin.ClusterStatus }) {
         <CapacityCard space={status.capacity} />
         <TrafficSummary />
       </div>
+      <Card title={keyText("theft")}>
+        <Exposure text={status.exposure} />
+      </Card>
       <Command text={commandLine("cluster", "status")} />
     </>
   );

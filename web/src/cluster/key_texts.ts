@@ -3,17 +3,37 @@ import { defineTexts } from "../i18n";
 export const t = defineTexts({
   keys: ["Encryption keys", "加密密钥"],
 
+  theft: ["Stolen drives", "硬盘失窃"],
+  exposureUnknown: ["What a stolen drive reveals is not known yet.", "尚不能确定硬盘失窃会泄露哪些内容。"],
+  revealsNothing: ["A single stolen drive reveals no content, names or keys.", "单块硬盘失窃不会泄露内容、名称或密钥。"],
+  saveCode: [
+    "On the node, print the recovery code, and save it away from that machine.",
+    "在该节点上显示恢复码，并将其保存在这台机器之外。",
+  ],
+  confirmCode: [
+    "Then type it from where you saved it. From then on, the data is lost if you lose both the system disk and the code.",
+    "然后照着保存的副本输入恢复码。此后，如果系统盘和恢复码同时丢失，数据将无法恢复。",
+  ],
+  addDevice: [
+    "The node's key has no other place than its drives. Keep the system, or a container's /state, on another device, or use Vault or manual unsealing.",
+    "节点的密钥只能保存在数据盘上。请把系统（或容器的 /state）放在其他设备上，或使用 Vault 或手动解封。",
+  ],
+  separateDevices: [
+    "Put each drive, and a master key file if you use one, on a device of its own.",
+    "一个设备上就有解密所需的全部信息。请让每块硬盘以及主密钥文件（如有）各用独立的设备。",
+  ],
+  finishUpgrade: [
+    "Finish the upgrade. Bring back, replace or remove drives that are absent.",
+    "硬盘上的名称尚未加密。请完成升级，并恢复、更换或移除缺失的硬盘。",
+  ],
+  converting: ["The drives are being encrypted in the background.", "正在后台加密硬盘，完成前仍可能泄露名称。"],
+
   masterKey: ["Master key", "主密钥"],
   masterKeyHint: [
     "It protects all other keys. Without it, the data cannot be read.",
     "主密钥保护其他所有密钥，丢失后数据将无法读取。",
   ],
   identifier: ["Identifier", "标识"],
-  onDrives: [
-    "The master key is on the drives, so anyone who has them can decrypt the data.",
-    "主密钥保存在硬盘上，任何拿到硬盘的人都能解密数据。",
-  ],
-  howToMove: ["How to move it", "如何迁移"],
   rotateMaster: ["Rotate the master key", "轮换主密钥"],
   rotateMasterHint: [
     "Clients continue meanwhile. At the end, temporary credentials expire and every browser is signed out, including this one.",

@@ -5,6 +5,7 @@ import { Badge, Button, Card, Command, Empty, FormDialog, Loaded, Menu, Name, No
 import { common, formatDate, formatNumber, openDialog, TextField, useDraft, useLoad } from "../kit";
 import { commandLine, confirmAction } from "./action";
 import { get, post, REFRESH_MS } from "./api";
+import { CurrentExposure } from "./exposure";
 import { t } from "./key_texts";
 import { MasterKeyCard } from "./master_key";
 
@@ -87,6 +88,9 @@ export function KeysPage() {
   );
   return (
     <Page title={t("keys")} actions={actions}>
+      <Card title={t("theft")}>
+        <CurrentExposure />
+      </Card>
       <MasterKeyCard />
       <Card title={t("tenantKeys")} subtitle={t("tenantKeysHint")}>
         {rewrapping && !rewrapping.ended && <Notice>{t("rewrapping", { done: rewrapping.rewrapped })}</Notice>}

@@ -1,7 +1,7 @@
 // The master key and its rotation.
 import type * as Admin from "../generated/admin";
 import { Button, Card, Command, Facts, FormDialog, Loaded, Notice, TextField } from "../kit";
-import { href, openDialog, useDraft, useLoad } from "../kit";
+import { openDialog, useDraft, useLoad } from "../kit";
 import { commandLine, ServerText } from "./action";
 import { get, post, REFRESH_MS } from "./api";
 import { t } from "./key_texts";
@@ -29,7 +29,7 @@ function RotationDialog({ byHand, onClose }: { byHand: boolean; onClose: () => v
   );
 }
 
-function MasterKeyState({ name, step, changing, onDrives, waitsFor }: Admin.MasterKey) {
+function MasterKeyState({ name, step, changing, waitsFor }: Admin.MasterKey) {
   return (
     <>
       <Facts facts={[[t("identifier"), <code class="name">{name}</code>]]} />
@@ -37,13 +37,6 @@ function MasterKeyState({ name, step, changing, onDrives, waitsFor }: Admin.Mast
         <Notice title={t("rotating")}>
           <ServerText>{step}</ServerText>
           {waitsFor.length > 0 && <p>{t("waitsFor", { nodes: waitsFor.join(", ") })}</p>}
-        </Notice>
-      )}
-      {onDrives && (
-        <Notice tone="warning">
-          <p>
-            {t("onDrives")} <a href={href(["cluster", "doctor"])}>{t("howToMove")}</a>
-          </p>
         </Notice>
       )}
     </>

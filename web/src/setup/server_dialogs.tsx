@@ -1,5 +1,6 @@
 // The steps that change a node's own configuration, which no API can do. Each dialog says what to enter there.
 import { server } from "../api/session";
+import { CurrentExposure } from "../cluster/exposure";
 import { Copyable, Dialog, Notice, Select, TextField, useDraft } from "../kit";
 import { t } from "./texts";
 
@@ -60,16 +61,8 @@ export function AddressDialog({ onClose }: { onClose: () => void }) {
   );
 }
 
-export const MasterKeyDialog = ({ onClose }: { onClose: () => void }) => (
-  <Dialog title={t("masterKey")} onClose={onClose}>
-    <Notice tone="warning">{t("keyWarning")}</Notice>
-    <ol class="stack tight">
-      <li>{t("keyCopy")}</li>
-      <li>{t("keyVariable")}</li>
-      <li>{t("keyDelete")}</li>
-      <li>
-        <a href="#/cluster/keys">{t("keyRotate")}</a>
-      </li>
-    </ol>
+export const TheftDialog = ({ onClose }: { onClose: () => void }) => (
+  <Dialog title={t("theft")} onClose={onClose}>
+    <CurrentExposure />
   </Dialog>
 );

@@ -11,11 +11,11 @@ import { BUCKET_KEY_POLICY } from "../tenant/buckets/bucket_key";
 import { listDetails } from "../tenant/identity/accounts";
 import { NewUser } from "../tenant/identity/users";
 import { OrganizationForm } from "../tenant/organization";
-import { AddressDialog, MasterKeyDialog } from "./server_dialogs";
+import { AddressDialog, TheftDialog } from "./server_dialogs";
 import { t } from "./texts";
 
 export interface Step {
-  name: "address" | "account" | "colleagues" | "brand" | "backup" | "alarms" | "masterKey";
+  name: "address" | "account" | "colleagues" | "brand" | "backup" | "alarms" | "theft";
   done: boolean;
   /** What doctor has found, unless the step's own text says it. */
   findings?: Admin.Check["findings"];
@@ -73,7 +73,7 @@ export async function loadSteps(signal: AbortSignal): Promise<Step[]> {
         ...verdictOf(doctor, "backup"),
         dialog: (close) => <AddDialog attach={false} remotes={remotes.items} onClose={close} />,
       },
-    doctor && { name: "masterKey", ...verdictOf(doctor, "master-key"), dialog: (close) => <MasterKeyDialog onClose={close} /> },
+    doctor && { name: "theft", ...verdictOf(doctor, "master-key"), dialog: (close) => <TheftDialog onClose={close} /> },
   ];
   return steps.filter((step) => step !== false);
 }

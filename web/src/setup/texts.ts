@@ -7,7 +7,7 @@ export const t = defineTexts({
   done: ["Done", "已完成"],
   open: ["To do", "待完成"],
   allChecks: ["Show all checks for production", "查看全部生产环境检查项"],
-  moreAtAdminPort: ["For the backup and the master key, sign in on the admin port.", "要设置备份和主密钥，请通过管理端口登录。"],
+  moreAtAdminPort: ["For the backup and the keys, sign in on the admin port.", "要设置备份和密钥，请通过管理端口登录。"],
   address: ["Public address", "公开地址"],
   address_hint: ["Invitations, links and devices use it.", "邀请、分享链接和设备都使用此地址。"],
   address_action: ["Show the settings", "查看设置"],
@@ -38,12 +38,9 @@ export const t = defineTexts({
     "硬盘或备份出现故障时获得通知，并通过邮件发送邀请。",
   ],
   alarms_action: ["Set up alarms", "设置告警"],
-  masterKey: ["Master key", "主密钥"],
-  masterKey_hint: [
-    "While it is on the data drives, anyone who has them can read the files.",
-    "主密钥留在数据盘上时，拿到硬盘的人就能读取文件。",
-  ],
-  masterKey_action: ["Show how to move it", "查看迁移方法"],
+  theft: ["Stolen drives", "硬盘失窃"],
+  theft_hint: ["A drive that is stolen or returned should reveal nothing.", "硬盘失窃或返修时，不应泄露任何内容。"],
+  theft_action: ["Show the protection", "查看保护状态"],
   addressField: ["Address that people open", "用户访问的地址"],
   certificate: ["Certificate", "证书"],
   letsEncrypt: ["Gabion gets one from Let's Encrypt", "由 Gabion 向 Let's Encrypt 申请"],
@@ -70,18 +67,4 @@ export const t = defineTexts({
     "terms_agreed 表示你接受 Let's Encrypt 的服务条款。如果多个节点共用此域名，请使用代理。",
   ],
   badAddress: ["Enter an HTTPS address without a path.", "请输入不带路径的 HTTPS 地址。"],
-  keyWarning: [
-    "Without the key, the data cannot be read. Keep a copy in a password manager.",
-    "没有主密钥就无法读取数据。请在密码管理器中保存一份。",
-  ],
-  keyCopy: [
-    "On each node, save the first line of a drive's master.key in a file on another device.",
-    "在每个节点上，把任一数据盘中 master.key 的第一行保存到其他设备上的文件中。",
-  ],
-  keyVariable: ["Set GABION_MASTER_KEY_FILE to that file, and restart.", "将 GABION_MASTER_KEY_FILE 设为该文件，然后重启。"],
-  keyDelete: [
-    "Once the node serves, delete master.key from every drive, and restart again.",
-    "节点恢复服务后，删除每块数据盘上的 master.key，并再次重启。",
-  ],
-  keyRotate: ["Rotate the master key, and keep a copy of the new one.", "轮换主密钥，并保存新密钥的副本。"],
 });
