@@ -61,7 +61,7 @@ void write_tenants(std::map<std::string, iam::TenantData> tenants, Snapshot& sna
   std::map<std::string, std::string> values;
   for (metadata::Record& record : std::exchange(*snapshot.mutable_accounts(), {})) values[record.key()] = record.value();
   for (auto& [id, data] : tenants) {
-    if (data.tenant.ByteSizeLong() != 0) values[iam::tenant_record(id)] = data.tenant.SerializeAsString();
+    if (values.contains(iam::tenant_record(id))) values[iam::tenant_record(id)] = data.tenant.SerializeAsString();
     for_each_entity_kind(data, [&](std::string_view kind, const auto& entities) {
       for (const auto& [name, entity] : entities.all()) values[iam::entity_record(kind, id, name)] = entity->SerializeAsString();
     });
