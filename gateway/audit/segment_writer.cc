@@ -157,6 +157,8 @@ void SegmentWriter::sync() { (void)on_open_copies(&OpenCopy::sync); }  // the ne
 
 void SegmentWriter::close() {
   sync();
+  // Readers use the first copy. The others would only push metadata out of the page cache.
+  for (std::size_t i = 1; i < open_.size(); ++i) (void)open_[i].file->forget_cached();
   open_.clear();
 }
 

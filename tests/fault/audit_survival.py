@@ -7,7 +7,7 @@ import tempfile
 from pathlib import Path
 
 from health import codes, wait_settled
-from operator_cli import admin, wait_code, wait_code_gone
+from operator_cli import admin, audit_segments, wait_code, wait_code_gone
 from outcome import at_end, check, check_equal, run_test, wait_until
 from replication import must, put_document
 from server import Server
@@ -36,13 +36,9 @@ def check_whole(server, keys, when):
     check_equal(server.metric_sum("gabion_audit_lost_total"), 0, f"the gaps {when}")
 
 
-def segments(drive):
-    return {path.name.rpartition("-")[0] for path in (drive / "audit").glob("*.enc")}
-
-
 def wait_copies(server):
     def has_three_of_each():
-        held = [segments(drive) for drive in server.drives]
+        held = [audit_segments(drive) for drive in server.drives]
         return any(held) and all(sum(name in names for names in held) >= 3 for name in set().union(*held))
 
     wait_until(has_three_of_each, 90, "each segment is on three drives", step=0.2)
@@ -91,7 +87,8 @@ def replace_each_drive(server, keys):
 def lose_two_drives(server, keys):
     wait_copies(server)
     server.stop()
-    away = {drive: drive.rename(drive.with_suffix(".away")) for drive in sorted(server.drives, key=lambda d: len(segments(d)))[2:]}
+    fullest = sorted(server.drives, key=lambda drive: len(audit_segments(drive)))[2:]
+    away = {drive: drive.rename(drive.with_suffix(".away")) for drive in fullest}
     check_whole(server.start(), keys, "without two drives")
     server.stop()
     for drive, path in away.items():
@@ -113,7 +110,7 @@ def gaps(server):
     server.kill_with_shared_memory()
     check_gap(server.start(), "lost power")
     server.stop()
-    newest = max(name for drive in server.drives for name in segments(drive))
+    newest = max(audit_segments(*server.drives))
     for drive in server.drives:
         for path in (drive / "audit").glob(f"{newest}-*"):
             path.unlink()

@@ -12,7 +12,7 @@ from backups import JOB_FAILED
 from disaster import Repository, flush
 from health import codes, wait_settled
 from load import KIB, MIB, check_sweep, put_all
-from operator_cli import admin, admin_json, wait_code, wait_code_gone, wait_status
+from operator_cli import admin, admin_json, audit_segments, wait_code, wait_code_gone, wait_status
 from outcome import at_end, can_mount, check, run_test, say, wait_until
 from payload import stream
 from replication import add_remote, drain, must, put_rules, rule, standing, versioned_bucket
@@ -87,12 +87,14 @@ def all_drives_exchanged(directory):
         admin(server, "drive", "drain", f"n1/{drive.name}", "--yes", "--wait")
     for drive in old:
         admin(server, "drive", "remove", f"n1/{drive.name}", "--yes")
+    wait_until(lambda: audit_segments(*old) <= audit_segments(*new), 90, "the audit log has moved")
     server.stop()
     for drive in old:
         shutil.rmtree(drive)
     server.drives = new
     wait_well(server.start())
     check_sweep(ledger, server.s3(), "the old drives are wiped")
+    admin(server, "audit", "verify")
     server.stop()
 
 

@@ -69,6 +69,11 @@ def wait_code_gone(server, code):
     wait_status(server, lambda status: code not in problems(status), f"{code} ends")
 
 
+def audit_segments(*drives):
+    """The names of the audit log's encrypted segments, which all copies share."""
+    return {path.name.rpartition("-")[0] for drive in drives for path in (drive / "audit").glob("*.enc")}
+
+
 def problems(status):
     """The messages of the health problems, by code."""
     found = {}
