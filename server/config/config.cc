@@ -321,7 +321,7 @@ const std::array kOptions = {
     Option{"audit.log", "--audit-log", "GABION_AUDIT_LOG", "record every request and operator action: on or off",
            &Config::audit_log},
     Option{"audit.directory", "--audit-directory", "GABION_AUDIT_DIRECTORY",
-           "audit log directory; empty: the audit folder on the first usable drive", &Config::audit_directory},
+           "audit log directory; empty: encrypted copies on several drives", &Config::audit_directory},
     Option{"audit.on_failure", "--audit-on-failure", "GABION_AUDIT_ON_FAILURE",
            "when the audit log cannot be written: continue (count the lost records) or refuse (reject all changes)",
            &Config::audit_on_failure},

@@ -218,8 +218,8 @@ void audit_problems(const ClusterView& view, std::vector<Problem>& out) {
     }
     if (node.audit_lost != 0) {
       out.push_back({Health::warn, "AUDIT_LOST",
-                     fmt::format("{} has lost {} audit records", to_string(node.id), node.audit_lost),
-                     "once the log is written again: gabion admin health acknowledge AUDIT_LOST"});
+                     fmt::format("the audit log of {} has a gap", to_string(node.id)),
+                     "gabion admin audit verify shows where; then: gabion admin health acknowledge AUDIT_LOST"});
     }
   }
 }

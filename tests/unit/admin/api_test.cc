@@ -298,7 +298,7 @@ TEST_CASE("an audit log that fails or has lost records is a warning, and so is a
   for (const auto& problem : serve::problems(view)) {
     if (problem.code.name().starts_with("AUDIT") || problem.code == "CLOCK_WRONG") found.push_back(problem.message);
   }
-  CHECK(found == std::vector<std::string>{"n2 cannot write its audit log", "n3 has lost 7 audit records",
+  CHECK(found == std::vector<std::string>{"n2 cannot write its audit log", "the audit log of n3 has a gap",
                                           "the clock of n4 is 2h slow; the node uses cluster time instead"});
 }
 

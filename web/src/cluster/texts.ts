@@ -370,6 +370,10 @@ export const t = defineTexts({
   action: ["Action", "操作"],
   source: ["Source", "来源"],
   result: ["Result", "结果"],
+  auditGaps: [
+    "Records of {nodes} may be missing in this period, for example after a power cut. gabion admin audit verify shows where.",
+    "此时段内 {nodes} 的记录可能有缺失（例如断电之后）。gabion admin audit verify 可显示缺失的位置。",
+  ],
   auditRecord: ["Audit record", "审计记录"],
   signIn: ["Sign in", "登录"],
   signOut: ["Sign out", "退出登录"],
