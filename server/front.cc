@@ -55,7 +55,8 @@ Front::Front(Storage& storage, Services& services, IoThreads& threads, gateway::
       services.make<EdgesApi>(EdgesApi::Needs{edges_, storage.metadata(), storage.tenancy().directory(),
                                               storage.blocks().core().deps.keys, storage.rng(), config_.web_url}));
   links_.emplace(NodeLinks::Needs{storage, objects_.layer(), bundle, objects_.names_bucket(), mailbox_});
-  add_admin_parts(add_jobs(outage));
+  add_jobs(outage);
+  add_admin_parts();
   s3_.emplace(objects_.options(), objects_.layer(), s3_metrics_, health_);
   s3_metrics_.register_in(storage.registry());
   responses_.register_in(storage.registry());
@@ -68,27 +69,26 @@ Front::Front(Storage& storage, Services& services, IoThreads& threads, gateway::
   iam_.emplace(std::move(auth), people_, *replays_, *s3_, storage.audit());
 }
 
-backup::Backups& Front::add_jobs(OutageAlarm& outage) {
+void Front::add_jobs(OutageAlarm& outage) {
   const Executor tiering = services_.make<IoThread>("tiering").executor();
   remotes::Remotes& remotes = add_replication(storage_, services_, objects_.layer(), objects_.options());
   notices_ = &services_.make<NodeNotices>(
       NodeNotices::Needs{config_, storage_, outage, mailbox_, people_, objects_.layer(), remotes.places()});
   add_import(storage_, services_, remotes, objects_.layer(), objects_.options());
   const Executor blocking = services_.make<asio::thread_pool>(kBackupThreads).get_executor();
-  backup::Backups& backups = add_backup(storage_, services_, remotes, blocking);
-  add_restore(storage_, services_, remotes, backups, blocking, threads_.executors());
+  backups_ = &add_backup(storage_, services_, remotes, blocking);
+  add_restore(storage_, services_, remotes, *backups_, blocking, threads_.executors());
   add_tiering(storage_, services_, remotes, tiering);
-  return backups;
 }
 
-void Front::add_admin_parts(backup::Backups& backups) {
+void Front::add_admin_parts() {
   storage_.administer_disks(objects_.layer(), links_->links(), people_);
   const auto s3_url = [this] { return s3_port_url(config_, port()); };
   storage_.add_admin_part(services_.make<BucketsApi>(BucketsApi::Needs{
       storage_.metadata(), storage_.tenancy().accounts(), objects_.layer(), storage_.blocks().core().deps.placement, s3_url}));
   const auto setup = node_setup_reporter(config_, storage_.secrets(), links_->previews(), storage_.growing_caches());
   storage_.add_admin_part(services_.make<DoctorApi>(
-      DoctorApi::Needs{storage_.cluster_control(), storage_.ask_other_node(), backups, storage_.clock(), setup,
+      DoctorApi::Needs{storage_.cluster_control(), storage_.ask_other_node(), *backups_, storage_.clock(), setup,
                        storage_.metadata(), storage_.tenancy().directory(), config_.lifecycle_day_seconds}));
 }
 
@@ -107,7 +107,7 @@ Result<void> Front::open(const Certificates& certificates) {
   if (describe_node(config_).gateway()) {
     const auto ready = [this] { return serving_ && storage_.ready(); };
     TRY(client_apis_,
-        add_client_apis({storage_, objects_, *links_, people_, sessions_, *iam_, bundle_, ready, threads_.executor()},
+        add_client_apis({storage_, objects_, *links_, *backups_, people_, sessions_, *iam_, bundle_, ready, threads_.executor()},
                         services_));
   }
   TRY_OK(open_console());

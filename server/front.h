@@ -32,8 +32,8 @@ class Front {
   std::uint16_t web_port() const { return web_port_.number(); }  // 0: there is none
 
  private:
-  backup::Backups& add_jobs(OutageAlarm& outage);
-  void add_admin_parts(backup::Backups& backups);
+  void add_jobs(OutageAlarm& outage);
+  void add_admin_parts();
   Result<void> open_console();
   void add_ports(const Certificates& certificates);
   ServedPort::Needs port_needs();
@@ -59,6 +59,7 @@ class Front {
   NodeObjects objects_;
 
   NodeNotices* notices_ = nullptr;
+  backup::Backups* backups_ = nullptr;
   ClusterProbes probes_{storage_, storage_.clock()};
   const gateway::http::Health health_{[this] { return serving_ && storage_.ready(); }, [this] { return failure(); },
                                       std::bind_front(&ClusterProbes::passes, &probes_)};

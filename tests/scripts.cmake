@@ -41,7 +41,7 @@ function(gabion_script_test name suite seconds)
     list(APPEND labels ${CMAKE_MATCH_1})
   endif()
   set(environment GABION=$<TARGET_FILE:gabion> GABION_TOOLS=${CMAKE_BINARY_DIR} PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/support
-    PYTHONDONTWRITEBYTECODE=1)
+    PYTHONDONTWRITEBYTECODE=1 XDG_STATE_HOME=${CMAKE_CURRENT_BINARY_DIR}/state/${name})
   add_test(NAME ${name} COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/${command})
   set_tests_properties(${name} PROPERTIES LABELS "${labels}" SKIP_RETURN_CODE 77 ENVIRONMENT "${environment}" ${properties})
 endfunction()

@@ -25,6 +25,13 @@ bool is_anonymous_volume(const std::filesystem::path& source) {
   return source.filename() == "_data" && name.size() == 64 && name.find_first_not_of("0123456789abcdef") == std::string::npos;
 }
 
+// The kernel writes a space in a path as \040.
+std::string unescape_spaces(std::string_view field) {
+  std::string path(field);
+  for (std::size_t at = 0; (at = path.find("\\040", at)) != std::string::npos;) path.replace(at, 4, " ");
+  return path;
+}
+
 }  // namespace
 
 // The lines of mountinfo are "ID PARENT DEVICE SOURCE POINT ... - TYPE ORIGIN OPTIONS".
@@ -38,10 +45,10 @@ MountedPath find_mount(const std::string& directory) {
     const auto fields = split(line, ' ');
     const auto separator = std::ranges::find(fields, "-");
     if (separator - fields.begin() < 5 || fields.end() - separator < 3) continue;
-    const std::string point = fields[4] == "/" ? "/" : std::string(fields[4]) + "/";
+    const std::string point = fields[4] == "/" ? "/" : unescape_spaces(fields[4]) + "/";
     if (point.size() < longest || !found.path.starts_with(point)) continue;
     longest = point.size();
-    found.source = fields[3];
+    found.source = unescape_spaces(fields[3]);
     found.point = point;
     found.device = fields[2];
     found.type = separator[1];

@@ -47,20 +47,23 @@ services:
     <<: *node
     hostname: node1
     ports: [127.0.0.1:9000:9000, 127.0.0.1:9001:9001]
-    volumes: [data1:/data, state:/var/tmp]
+    volumes: [data1:/data, state1:/state, state:/var/tmp]
   node2:
     <<: *node
     hostname: node2
     ports: [127.0.0.1:9010:9000, 127.0.0.1:9011:9001]
-    volumes: [data2:/data, state:/var/tmp]
+    volumes: [data2:/data, state2:/state, state:/var/tmp]
   node3:
     <<: *node
     hostname: node3
     ports: [127.0.0.1:9020:9000, 127.0.0.1:9021:9001]
-    volumes: [data3:/data, state:/var/tmp]
+    volumes: [data3:/data, state3:/state, state:/var/tmp]
 
 volumes:
   data1:
   data2:
   data3:
+  state1:
+  state2:
+  state3:
   state:

@@ -17,6 +17,7 @@ services:
       - 127.0.0.1:9001:9001
     volumes:
       - data:/data
+      - state:/state  # what the node must know without its drive
     healthcheck:
       test: [CMD, gabion-ready]
       interval: 10s
@@ -32,3 +33,4 @@ services:
 
 volumes:
   data:
+  state:

@@ -125,6 +125,8 @@ void Surveyor::queue_changed(const std::optional<std::vector<metadata::BucketId>
       saves = true;
     }
     if (bucket.is_usage() && !idle) bucket.idle_until = std::min(bucket.idle_until, now + kUsageDelayMax);
+    // A snapshot has no epoch. This commit has one, so that the loss of a mere revocation shows as a rollback.
+    if (bucket.is_usage() && has_new_snapshot) bucket.idle_until = now;
   }
   for (auto& [id, bucket] : state_.buckets) {
     if (bucket.is_usage() && (saves || bucket.busy || bucket.needs_thorough_pass(mark, now))) state_.enqueue(id);
@@ -207,8 +209,9 @@ void Surveyor::save_configuration_again() {
 task<Result<void>> Surveyor::follow_saved(repository::Repository repository, const std::vector<metadata::Bucket>& existing) {
   CO_TRY(const auto current, co_await work_.metadata.cluster_state(work_.soon()));
   state_.cluster = current.state.cluster_id();
-  CO_TRY(auto saved, co_await repository.buckets());
+  CO_TRY(auto saved, co_await repository.buckets_and_usage());
   CO_CHECK(co_await claim_.check_epochs(saved));
+  std::erase_if(saved, [](const repository::SavedBucket& one) { return one.id == repository::kUsageShelf; });
   std::set<metadata::BucketId> ids;
   for (const metadata::Bucket& bucket : existing) ids.insert(bucket.id());
   for (repository::SavedBucket& one : saved) {

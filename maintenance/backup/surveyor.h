@@ -38,7 +38,7 @@ class Surveyor {
   task<bool> have_accounts_changed();
   task<Result<void>> survey();
   task<Result<std::optional<std::vector<metadata::BucketId>>>> changed_buckets();  // nullopt: any may have
-  task<Result<void>> save_configuration(repository::Repository repository);
+  task<Result<void>> save_configuration(repository::Repository repository, repository::SavedBucket head);
   task<Result<void>> follow_saved(repository::Repository repository, const std::vector<metadata::Bucket>& existing);
   void follow(const std::vector<metadata::Bucket>& existing);
   void queue_changed(const std::optional<std::vector<metadata::BucketId>>& changed, const Mark& mark, bool has_new_snapshot);

@@ -20,6 +20,9 @@ using Snapshots = std::function<task<Result<std::string>>(Context)>;
 using Redact =
     std::function<Result<std::string>(std::string_view snapshot, std::string_view newest, const gateway::data::Destruction&)>;
 
+// After a rollback, revokes again what was revoked between the two configuration snapshots.
+using RepeatRevocations = std::function<task<Result<void>>(Definition, std::string first, std::string last)>;
+
 struct Work {
   Backups& backups;
   metadata::Metadata& metadata;
@@ -33,6 +36,7 @@ struct Work {
   Redact redact;
   Counter& versions;
   Counter& bytes;
+  RepeatRevocations repeat_revocations = nullptr;  // nullptr: nothing is revoked
 
   // For one step in the metadata.
   Context soon() const {

@@ -8,6 +8,7 @@
 #include "maintenance/backup/bucket_pass.h"
 #include "maintenance/backup/passphrases.h"
 #include "maintenance/remotes/places.h"
+#include "metadata/rollback.h"
 
 namespace gabion::backup {
 
@@ -30,6 +31,7 @@ task<Result<void>> WriterClaim::keep(repository::Repository repository) {
     LOG(warn, "backup", "another copy of this cluster has written to the repository", field("backup", state_.definition.name()));
     state_.status.set_gap_us(work_.clock.wall());
     ++standing.next.term;
+    has_met_clone_ = true;
   }
   if (is_displaced || standing.was_handed_over) {
     contested_until_ = work_.clock.now() + 2 * work_.interval + kLastCommitTime;
@@ -52,6 +54,7 @@ task<Result<repository::Repository>> WriterClaim::open_as_owner() {
 // A bucket that is no longer followed is scanned again, and the times since its last commit count as a gap.
 task<Result<void>> WriterClaim::check_epochs(const std::vector<repository::SavedBucket>& saved) {
   std::uint64_t latest = state_.status.epoch();
+  WallMicros lost_until = 0;
   for (const repository::SavedBucket& bucket : saved) {
     BucketCursor cursor;
     if (bucket.info.cluster() != state_.cluster || !cursor.ParseFromString(bucket.cursor)) continue;
@@ -61,8 +64,29 @@ task<Result<void>> WriterClaim::check_epochs(const std::vector<repository::Saved
     CO_CHECK(co_await stop_following(work_, state_.definition, bucket.info.bucket().id()));
     state_.status.set_gap_us(work_.clock.wall());
     latest = std::max<std::uint64_t>(latest, cursor.epoch());
+    lost_until = std::max(lost_until, bucket.committed_us);
+  }
+  if (lost_until != 0 && !has_met_clone_) {
+    CO_CHECK(co_await metadata::note_rollback(work_.metadata, work_.soon(), work_.clock, "the backup " + state_.definition.name(),
+                                              state_.mark.time, lost_until));
   }
   state_.status.set_epoch(latest);
+  co_return Result<void>();
+}
+
+task<Result<void>> WriterClaim::repeat_revocations(repository::Repository repository, WallMicros committed) {
+  CO_TRY(const metadata::Rollback lost, co_await metadata::last_rollback(work_.metadata, work_.soon()));
+  const bool is_lost = committed > lost.from_us() && committed <= std::max(lost.noticed_us(), lost.until_us());
+  if (!is_lost || !work_.repeat_revocations) co_return Result<void>();
+  const auto repeat = [&]() -> task<Result<void>> {
+    CO_TRY(repository::Config first, co_await repository.config(lost.from_us()));
+    CO_TRY(repository::Config last, co_await repository.config(std::nullopt));
+    co_return co_await work_.repeat_revocations(state_.definition, std::move(first.content), std::move(last.content));
+  };
+  const auto repeated = co_await repeat();
+  // Damage must not stop the backup for good.
+  if (repeated || repeated.error().code != Errc::corrupt) co_return repeated;
+  LOG(error, "backup", "cannot read what was revoked in the lost period", field("error", repeated.error().message));
   co_return Result<void>();
 }
 

@@ -18,6 +18,8 @@ class WriterClaim {
   // For whatever deletes or rewrites files. denied: as above.
   task<Result<repository::Repository>> open_as_owner();
   task<Result<void>> check_epochs(const std::vector<repository::SavedBucket>& saved);
+  // Before the configuration of a lost period, which was committed at `committed`, is superseded.
+  task<Result<void>> repeat_revocations(repository::Repository repository, WallMicros committed);
   task<void> begin_epoch();
 
   std::uint64_t writer() const { return writer_; }
@@ -32,6 +34,7 @@ class WriterClaim {
   std::uint64_t writer_ = 0;       // random
   std::uint64_t token_count_ = 0;  // of the latest token that this worker has written; 0: none
   bool wants_new_token_ = false;
+  bool has_met_clone_ = false;
   TimePoint contested_until_ = TimePoint::min();
 };
 

@@ -4,8 +4,10 @@
 
 #include <algorithm>
 
+#include "common/async.h"
 #include "common/crypto/crc.h"
 #include "common/log.h"
+#include "metadata/rollback.h"
 #include "server/cluster/node_marker.h"
 
 namespace gabion::serve {
@@ -32,6 +34,12 @@ RunMark read_run_mark(Disk& disk, const std::string& file = kRunMarkFile) {
   return content && mark.ParseFromString(*content) && mark.crc32c() == checksum_of(mark) ? mark : RunMark();
 }
 
+// `gabion recover-metadata` loses the latest changes, and has said so.
+bool is_ahead(const RunMark& mark, const RunMark& record, WallMicros recovered_us) {
+  if (mark.count() == 0 || mark.recovered_us() < recovered_us) return false;
+  return mark.count() > record.count() || (mark.count() == record.count() && mark.token() != record.token());
+}
+
 task<bool> write_run_mark(LocalDrive& drive, RunMark mark) {
   mark.set_crc32c(checksum_of(mark));
   auto write = [&disk = drive.files, last = drive.marked, content = mark.SerializeAsString()]() -> Result<void> {
@@ -55,8 +63,18 @@ task<bool> write_run_mark(LocalDrive& drive, RunMark mark) {
 
 std::uint64_t run_mark_count(Disk& disk) { return read_run_mark(disk).count(); }
 
-RunMarks::RunMarks(NodeId self, LocalDrives& drives, const Config& config, Rng& rng)
-    : key_(run_key(self)), drives_(drives), config_(config), token_(rng.next()) {
+RunMarks::RunMarks(const Needs& needs)
+    : key_(run_key(needs.self)),
+      owner_(needs.cluster.to_hex() + key_),
+      host_folder_(host_state_folder(needs.config)),
+      host_mark_name_(host_mark_name(needs.config)),
+      drives_(needs.drives),
+      config_(needs.config),
+      blocking_(needs.blocking),
+      clock_(needs.clock),
+      token_(needs.rng.next()) {
+  if (const auto folder = open_host_folder(config_)) of_host_ = read_run_mark(**folder, host_mark_name_);
+  if (of_host_.owner() != owner_) of_host_.Clear();
   Mark newest;
   for (const auto& drive : drives_.all()) {
     const Mark& mark = found_[drive->id()] = read_run_mark(*drive->open.disk);
@@ -83,11 +101,7 @@ task<Result<void>> RunMarks::check_metadata(Context ctx, metadata::Metadata& met
   metadata::RecordFollower& records = metadata.follower();
   CO_TRY(const Stored record, co_await read_record(ctx, records));
   CO_TRY(const auto current, co_await metadata.cluster_state(ctx));
-  co_return refuse_if_any([&](const Mark& mark) {
-    // `gabion recover-metadata` loses the latest changes, and has said so.
-    if (mark.count() == 0 || mark.recovered_us() < current.state.recovered_us()) return false;
-    return mark.count() > record.value.count() || (mark.count() == record.value.count() && mark.token() != record.value.token());
-  });
+  co_return refuse_if_any([&](const Mark& mark) { return is_ahead(mark, record.value, current.state.recovered_us()); });
 }
 
 Result<void> RunMarks::check_drives() const {
@@ -107,7 +121,7 @@ RunMark RunMarks::left_behind_note() {
 
 // It keeps the drives of earlier notes, as one that was replaced long ago may turn up alone.
 Result<void> RunMarks::write_beside_marker() {
-  TRY(const auto folder, open_marker_folder(config_));
+  TRY(const auto folder, open_host_folder(config_));
   const std::string name = name_beside_marker(config_, kLeftBehindFile);
   const Mark earlier = read_run_mark(*folder, name);
   for (const auto& stale : earlier.others()) marker_lacks_.try_emplace(stale.key(), stale.written());
@@ -178,7 +192,7 @@ bool RunMarks::was_left_behind(const std::vector<OpenDrive>& unwritable) const {
   for (const auto& drive : drives_.all()) read_note(*drive->open.disk, kLeftBehindFile);
   for (const OpenDrive& drive : unwritable) read_note(*drive.disk, kLeftBehindFile);
   if (!config_.cluster_marker.empty()) {
-    if (const auto folder = open_marker_folder(config_)) read_note(**folder, name_beside_marker(config_, kLeftBehindFile));
+    if (const auto folder = open_host_folder(config_)) read_note(**folder, name_beside_marker(config_, kLeftBehindFile));
   }
   const auto may_be_current = [&](const auto& drive) {
     const auto stale = stale_at.find(drive->id().raw());
@@ -211,10 +225,29 @@ Result<void> RunMarks::refuse_if_any(const std::function<bool(const Mark&)>& is_
                            newest->open.path, code));
 }
 
+// A drive is ahead here only if the operator has accepted the older metadata.
+task<Result<void>> RunMarks::note_if_rolled_back(Context ctx, metadata::Metadata& metadata, Mark record,
+                                                 WallMicros recovered_us) {
+  Mark newest = of_host_;
+  for (const auto& [id, mark] : found_) {
+    if (mark.count() > newest.count()) newest = mark;
+  }
+  if (!is_ahead(newest, record, recovered_us)) co_return Result<void>();
+  const char* const witness = newest.owner().empty() ? "a drive" : "a node's marker";
+  // A mark of release 0.6.0 has no time.
+  const auto noted = co_await metadata::note_rollback(metadata, ctx, clock_, witness, record.time_us(),
+                                                      newest.time_us() != 0 ? newest.time_us() : clock_.wall());
+  if (noted || noted.error().code != Errc::exhausted) co_return noted;
+  LOG(error, "serve", "the cluster was rolled back, and its metadata is too full to record that");
+  co_return Result<void>();
+}
+
 task<Result<void>> RunMarks::begin(Context ctx, metadata::Metadata& metadata, bool fresh) {
   records_ = &metadata.follower();
   CO_TRY(Stored record, co_await read_record(ctx, *records_));
   CO_TRY(const auto current, co_await metadata.cluster_state(ctx));
+  CO_CHECK(co_await note_if_rolled_back(ctx, metadata, record.value, current.state.recovered_us()));
+  count_ = std::max(count_.load(), of_host_.count());  // so that a return to the lost history shows too
   for (const auto& drive : drives_.all()) {
     const Mark& mark = found_[drive->id()];
     count_ = std::max(count_.load(), mark.count());
@@ -269,10 +302,26 @@ task<Result<void>> RunMarks::set_mark(Context ctx, Stored record, WallMicros rec
   next.set_token(token_);
   next.set_written(written_);
   next.set_recovered_us(recovered_us);
+  next.set_time_us(clock_.wall());
   CO_CHECK(co_await records_->replace(ctx, key_, record.revision, next.SerializeAsString()));
   mark_ = next;
   co_await write_marks(false);
+  co_await write_host_mark();
   co_return Result<void>();
+}
+
+task<void> RunMarks::write_host_mark() {
+  Mark mark = mark_;
+  mark.set_owner(owner_);
+  mark.set_crc32c(checksum_of(mark));
+  auto write = [this, content = mark.SerializeAsString()]() -> Result<void> {
+    TRY(const auto folder, PosixDisk::open_root(host_folder_));
+    return replace_file(*folder, host_mark_name_, content);
+  };
+  const auto written = co_await offload(blocking_, std::move(write));
+  if (std::exchange(host_write_failed_, !written) || written) co_return;
+  LOG(info, "serve", "this host cannot keep a marker, so it will notice no rollback and no drive that failed to mount",
+      field("error", written.error().message));
 }
 
 task<void> RunMarks::mark_closed() { return write_marks(true); }

@@ -2,6 +2,7 @@
 // and then writes the same mark to each of its drives: at its start, every few seconds while it stores data, and at a clean stop.
 //   A drive with an older mark, or one that was not closed at its mark, may lack shards. Its mark says where their check goes on.
 //   A drive with a newer mark than the record shows that the metadata has lost acknowledged changes.
+//   So does a newer mark in the host's state folder. The node then starts, and reports a rollback (metadata/rollback.h).
 // Each node also remembers the marks of the others, and tells them when they start: see mark_witnesses.h.
 // For the node's background executor, except where it says otherwise. What it is given outlives it.
 #pragma once
@@ -29,8 +30,17 @@ std::uint64_t run_mark_count(Disk& disk);
 
 class RunMarks final : public rpc::Handler {
  public:
-  // Reads the marks of the drives. Blocks.
-  RunMarks(NodeId self, LocalDrives& drives, const Config& config, Rng& rng);
+  struct Needs {
+    ClusterId cluster;
+    NodeId self;
+    LocalDrives& drives;
+    const Config& config;
+    Executor blocking;
+    Clock& clock;
+    Rng& rng;
+  };
+  // Reads the marks of the drives and of the host. Blocks.
+  explicit RunMarks(const Needs& needs);
 
   // The newest mark that the metadata drives had at the start.
   const gateway::data::RunMark& of_metadata() const { return of_metadata_; }
@@ -77,6 +87,8 @@ class RunMarks final : public rpc::Handler {
 
   task<Result<Stored>> read_record(Context ctx, metadata::RecordFollower& records) const;
   Result<void> refuse_if_any(const std::function<bool(const Mark&)>& is_newer) const;
+  task<Result<void>> note_if_rolled_back(Context ctx, metadata::Metadata& metadata, Mark record, WallMicros recovered_us);
+  task<void> write_host_mark();
   task<Result<void>> set_mark(Context ctx, Stored record, WallMicros recovered_us);
   void witness(const std::string& key, const Mark& mark);
   task<void> write_marks(bool closed);
@@ -85,12 +97,16 @@ class RunMarks final : public rpc::Handler {
   Result<void> write_beside_marker();
   void tell_marker();
 
-  const std::string key_;
+  const std::string key_, owner_;
+  const std::string host_folder_, host_mark_name_;  // finding them takes calls to the drives, which may hang later
   LocalDrives& drives_;
   const Config& config_;
+  const Executor blocking_;
+  Clock& clock_;
   const std::uint64_t token_;
   std::map<DriveId, Mark> found_;  // at the start
-  Mark of_metadata_;
+  Mark of_metadata_, of_host_;
+  bool host_write_failed_ = false;
   std::uint64_t newest_at_start_ = 0;
   std::function<bool(const DriveId&)> lacks_log_ = [](const DriveId&) { return false; };
   std::set<DriveId> stale_, being_told_;

@@ -53,9 +53,9 @@ Result<ClientApis> add_client_apis(const ClientApis::Needs& needs, Services& ser
       services.make<gateway::favorites::Sweeper>(favorites, storage.metadata(), storage.tenancy().directory(), storage.clock()));
   gateway::disk::DiskHandler* const disk = add_disk_api(needs, favorites, services, router);
   if (config.disk_webdav == "on") {
-    add_webdav(
-        {storage, objects.layer(), objects.locks(), objects.mover(), needs.people, favorites, needs.links.links(), names_bucket},
-        services, router);
+    add_webdav({storage, objects.layer(), objects.locks(), objects.mover(), needs.people, favorites, needs.links.links(),
+                needs.backups, names_bucket},
+               services, router);
   }
   if (config.swift_api == "on") TRY_OK(add_swift({storage, objects.layer(), names_bucket, needs.ready}, services, router));
   return ClientApis{&services.make<gateway::console::ContentFront>(router, needs.sessions, config.region, storage.clock()), disk};

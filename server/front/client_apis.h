@@ -14,6 +14,7 @@ struct ClientApis {
     Storage& storage;
     NodeObjects& objects;
     NodeLinks& links;
+    backup::Backups& backups;
     const gateway::iam::api::Backend& people;
     gateway::iam::api::Sessions& sessions;
     gateway::http::Handler& iam_and_s3;

@@ -1,5 +1,7 @@
 #include "server/front/node_webdav.h"
 
+#include <algorithm>
+#include <atomic>
 #include <string>
 #include <utility>
 
@@ -9,6 +11,7 @@
 #include "gateway/webdav/set_aside.h"
 #include "gateway/webdav/share_names.h"
 #include "gateway/webdav/webdav_handler.h"
+#include "maintenance/backup/backups.h"
 #include "server/storage/storage.h"
 
 namespace gabion::serve {
@@ -30,6 +33,38 @@ class LockBooks final : public gateway::webdav::LockPages {
   gateway::usage::Books books_;
 };
 
+// Nextcloud's apps delete the files that a server lacks, unless its fingerprint has changed. So after a start they wait until the
+// backups have been compared with the cluster, which would show a rollback.
+class AfterBackupCheck final : public gateway::http::Route {
+ public:
+  AfterBackupCheck(gateway::http::Route& route, backup::Backups& backups, Clock& clock)
+      : route_(route), backups_(backups), clock_(clock) {}
+
+  Match match(const gateway::http::RequestHead& head) const override { return route_.match(head); }
+  task<void> handle(gateway::http::Exchange& exchange) override {
+    while (!is_checked_ && clock_.now() < give_up_) {
+      const auto all = co_await backups_.list({.deadline = give_up_});
+      if (all && std::ranges::none_of(*all, std::bind_front(&AfterBackupCheck::is_pending, this)))
+        is_checked_ = true;
+      else
+        co_await clock_.sleep(std::chrono::milliseconds(200));
+    }
+    co_await route_.handle(exchange);
+  }
+
+ private:
+  bool is_pending(const backup::Backup& one) const {
+    return one.status.protected_until_us() != 0 && one.status.protected_until_us() < started_ && one.status.ejected_us() == 0;
+  }
+
+  gateway::http::Route& route_;
+  backup::Backups& backups_;
+  Clock& clock_;
+  const WallMicros started_ = clock_.wall();
+  const TimePoint give_up_ = clock_.now() + std::chrono::seconds(15);
+  std::atomic<bool> is_checked_{false};
+};
+
 }  // namespace
 
 std::unique_ptr<gateway::webdav::LockPages> open_lock_pages(Storage& storage) { return std::make_unique<LockBooks>(storage); }
@@ -46,7 +81,8 @@ void add_webdav(const WebDavNeeds& needs, Services& services, gateway::http::Rou
 
   auto& trees = services.make<gateway::nextcloud::UserTrees>(needs.layer, needs.storage.tenancy().directory());
   const gateway::nextcloud::Service apps{needs.layer, service, trees, needs.accounts, needs.favorites, needs.links};
-  router.add(services.make<gateway::nextcloud::Handler>(apps, authenticator, metrics, needs.names_bucket));
+  auto& handler = services.make<gateway::nextcloud::Handler>(apps, authenticator, metrics, needs.names_bucket);
+  router.add(services.make<AfterBackupCheck>(handler, needs.backups, needs.storage.clock()));
 }
 
 }  // namespace gabion::serve

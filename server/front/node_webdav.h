@@ -11,6 +11,10 @@
 #include "gateway/objects/layer.h"
 #include "gateway/webdav/locks.h"
 
+namespace gabion::backup {
+class Backups;
+}
+
 namespace gabion::serve {
 
 class Services;
@@ -27,6 +31,7 @@ struct WebDavNeeds {
   const gateway::iam::api::Backend& accounts;
   gateway::favorites::Store& favorites;
   gateway::links::Links& links;
+  backup::Backups& backups;
   std::function<bool(std::string_view host)> names_bucket;  // true if the host is an S3 bucket or website
 };
 void add_webdav(const WebDavNeeds& needs, Services& services, gateway::http::Router& router);

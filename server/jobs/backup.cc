@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "maintenance/backup/restore/capture.h"
+#include "maintenance/backup/restore/lost_revocations.h"
 #include "maintenance/backup/restore/narrowing.h"
 #include "maintenance/backup/supervisor.h"
 #include "maintenance/remotes/places.h"
@@ -45,11 +46,12 @@ backup::Backups& add_backup(Storage& storage, Services& services, remotes::Remot
   auto& backups = services.make<backup::Backups>(
       backup::Backups::Needs{storage.metadata(), remotes, storage.secrets().master_key, clock, storage.rng(), blocking,
                              scale_to_memory(config, repository::Tuning().pack_bytes), threads_of});
+  const auto& restoring = services.make<backup::restore::Services>(restore_services(storage, remotes, backups, blocking, {}));
   auto& supervisor = services.make<backup::Supervisor>(backup::Work{
       backups, storage.metadata(), storage.blocks(), storage.keys(), clock, static_cast<std::uint32_t>(storage.self()), interval,
       std::clamp<std::size_t>(storage.memory().capacity() / kBudgetPerBackupLane, 1, kBackupLanesMax),
-      snapshots_of(storage, remotes, clock), backup::restore::redact_snapshot, services.make<Counter>(),
-      services.make<Counter>()});
+      snapshots_of(storage, remotes, clock), backup::restore::redact_snapshot, services.make<Counter>(), services.make<Counter>(),
+      std::bind_front(backup::restore::repeat_revocations, std::cref(restoring))});
   supervisor.add_to(storage.registry());
   storage.add_admin_part(services.make<BackupsApi>(BackupsApi::Needs{
       backups, storage.metadata(), storage.keys(), storage.tenancy().accounts(), storage.tenancy().directory(), clock,

@@ -4,6 +4,7 @@
 
 #include "gateway/s3/s3_handler.h"
 #include "maintenance/backup/backups.h"
+#include "maintenance/backup/restore/services.h"
 #include "maintenance/remotes/remotes.h"
 #include "server/storage/storage.h"
 
@@ -17,6 +18,8 @@ void add_import(Storage& storage, Services& services, remotes::Remotes& remotes,
 // `blocking` serves the repositories of both.
 backup::Backups& add_backup(Storage& storage, Services& services, remotes::Remotes& remotes, const Executor& blocking);
 // `io`: a restore writes on the threads that clients' writes use.
+backup::restore::Services restore_services(Storage& storage, remotes::Remotes& remotes, backup::Backups& backups,
+                                           const Executor& blocking, std::vector<Executor> io);
 void add_restore(Storage& storage, Services& services, remotes::Remotes& remotes, backup::Backups& backups,
                  const Executor& blocking, std::vector<Executor> io);
 // It stops first, as the others may wait for a remote class. The executor must outlive the remotes, whose transports wake it.

@@ -38,23 +38,28 @@ task<Result<std::uint64_t>> space_for_restore(Storage& storage, Context ctx) {
 
 }  // namespace
 
+backup::restore::Services restore_services(Storage& storage, remotes::Remotes& remotes, backup::Backups& backups,
+                                           const Executor& blocking, std::vector<Executor> io) {
+  return {storage.metadata(),
+          storage.data(),
+          storage.keys(),
+          storage.tenancy().directory(),
+          storage.tenancy().accounts(),
+          remotes,
+          backups,
+          storage.secrets().master_key,
+          storage.clock(),
+          storage.rng(),
+          static_cast<std::uint32_t>(storage.self()),
+          blocking,
+          std::move(io),
+          [&storage](Context ctx) { return space_for_restore(storage, ctx); },
+          [&storage](bool is_staging) { storage.maintenance().set_staging(is_staging); }};
+}
+
 void add_restore(Storage& storage, Services& services, remotes::Remotes& remotes, backup::Backups& backups,
                  const Executor& blocking, std::vector<Executor> io) {
-  const backup::restore::Services needs{storage.metadata(),
-                                        storage.data(),
-                                        storage.keys(),
-                                        storage.tenancy().directory(),
-                                        storage.tenancy().accounts(),
-                                        remotes,
-                                        backups,
-                                        storage.secrets().master_key,
-                                        storage.clock(),
-                                        storage.rng(),
-                                        static_cast<std::uint32_t>(storage.self()),
-                                        blocking,
-                                        std::move(io),
-                                        [&storage](Context ctx) { return space_for_restore(storage, ctx); },
-                                        [&storage](bool is_staging) { storage.maintenance().set_staging(is_staging); }};
+  const backup::restore::Services needs = restore_services(storage, remotes, backups, blocking, std::move(io));
   auto& restores = services.make<backup::restore::Restores>(needs, storage.config().lifecycle_day_seconds * 1'000'000);
   storage.add_admin_part(services.make<RestoreApi>(restores, storage.ask_other_node(), storage.version_ids()));
   services.add(Phase::front, services.make<IoThread>("restore").executor(), restores.runner());

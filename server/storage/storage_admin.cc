@@ -69,7 +69,7 @@ void Storage::open_rotation() {
     CO_CHECK(co_await rotation_->answer(ctx, std::move(question)));
     co_return Result<void>();
   };
-  conversion_.emplace(Conversion::Needs{node_, key_keeper_, [this](Context ctx) { return cluster_control().view(ctx); }, rotate});
+  conversion_.emplace(Conversion::Needs{node_, key_keeper_, [this]() -> AdminAnswers& { return admin_api(); }, rotate});
 }
 
 task<Result<void>> Storage::keep_master_keys(std::vector<SecretKey> keys) {

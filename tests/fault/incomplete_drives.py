@@ -136,6 +136,8 @@ def older_metadata(server, ledger, directory):
     server.arguments += ["--accept-older-metadata", refusal()]
     s3 = server.start().s3()
     check_equal((s3.get(BUCKET, "newest/300-0").status, s3.get(BUCKET, "newer/300-0").status), (404, 200), "the older state")
+    check("as a drive shows" in admin(server, "health", code=None).stdout, "the loss is not reported")
+    admin(server, "health", "acknowledge", "ROLLED_BACK")
     wait_settled(server)
     del server.arguments[-2:]
     admin(server.restart(), "health")

@@ -15,7 +15,6 @@ import signal
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
 from health import codes, summary, survives, wait_settled
 from ledger import Ledger
@@ -26,7 +25,7 @@ from scenario import written_size
 from server import ROOT, Server, pause
 from shifted import DAY, SharedShift, ShiftedClient
 from sickness import Sickness, wait_named
-from trio import Snapshot, start_together, start_trio
+from trio import Snapshot, is_frozen, start_together, start_trio
 
 SEED = int(os.environ.get("GABION_SURVIVAL_SEED", "1"))
 ROUNDS = int(os.environ.get("GABION_SURVIVAL_ROUNDS", "3"))
@@ -102,14 +101,6 @@ class Store:
     def mount(self, drive):
         drive.with_suffix(".away").replace(drive)
         self.absent.remove(drive)
-
-
-def is_frozen(node):
-    tasks = Path(f"/proc/{node.pid()}/task")
-    try:
-        return all((task / "stat").read_text().rpartition(")")[2].split()[0] == "T" for task in tasks.iterdir())
-    except OSError:  # a thread has just ended
-        return False
 
 
 def name_of(drive):

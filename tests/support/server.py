@@ -96,6 +96,7 @@ class Server:
         if config is not None:
             self.config_path = self.directory / "gabion.toml"
             self.config_path.write_text(config)
+        self.keeps_marker = False  # otherwise what a test does to the drives happens to the whole machine
         self.process = None
         self.scheme = "http"
 
@@ -109,6 +110,10 @@ class Server:
         command = [*self.wrap, *self.command, *self.verb_and_ports()]
         if self.config_path is not None:
             command += ["--config", str(self.config_path)]
+        if not self.keeps_marker:
+            state = self.directory / ".local/state/gabion"
+            for marker in (*state.glob("run-*"), *state.glob("mount-*")):
+                marker.unlink(missing_ok=True)
         environment = clean_environment(self.directory)
         environment.update(self.credentials_environment)
         environment.update(self.environment)
@@ -181,6 +186,14 @@ class Server:
         self.process = None
         # The server behind a tracer is nobody's child any more; its drives are free when it is gone.
         wait_until(lambda: not any(alive(pid) for pid in traced), 10, "the traced server is gone")
+
+    def kill_with_shared_memory(self):
+        """As when its container is killed."""
+        mapped = {line.split()[-1] for line in Path(f"/proc/{self.pid()}/maps").read_text().splitlines()}
+        self.kill()
+        for path in mapped:
+            if path.startswith("/dev/shm/gabion-"):
+                Path(path).unlink()
 
     def signal(self, number):
         os.kill(self.pid(), number)

@@ -1,6 +1,7 @@
 """Three nodes on loopback whose drives a test may copy, swap and damage."""
 
 import shutil
+from pathlib import Path
 
 from health import wait_settled
 from operator_cli import joiner
@@ -23,6 +24,14 @@ def start_together(*nodes):
         node.start(wait=False)
     for node in nodes:
         node.wait_ready(60)
+
+
+def is_frozen(node):
+    tasks = Path(f"/proc/{node.pid()}/task")
+    try:
+        return all((task / "stat").read_text().rpartition(")")[2].split()[0] == "T" for task in tasks.iterdir())
+    except OSError:  # a thread has just ended
+        return False
 
 
 class Snapshot:

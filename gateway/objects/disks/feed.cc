@@ -14,6 +14,7 @@
 #include "gateway/objects/page_memory.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/renewal.h"
+#include "metadata/rollback.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -201,6 +202,20 @@ bool shows_destruction(const metadata::TreePage& page) {
   return std::ranges::any_of(page.changes(), [](const auto& entry) { return entry.origin().author() == "(destruction)"; });
 }
 
+// For a cursor whose position the journal lacks. Its tag, which no client can make, proves that this cluster once had it. The
+// numbers that are then skipped are part of every later tag, so a cursor proves it only once.
+task<Result<void>> check_for_rollback(const Backend& backend, const Call& call, std::string cursor,
+                                      metadata::TreePosition position) {
+  metadata::TreeRequest request = tree_request(call.bucket, metadata::TREE_MOMENT);
+  const WallMicros seen = load_be64(position.text().data());
+  request.set_time_us(seen);
+  const auto page = co_await backend.metadata.tree(call.context, std::move(request));
+  if (!page) co_return page.error().code == Errc::not_found ? Result<void>() : page.error();
+  if (!equal_in_constant_time(cursor, cursor_text(call, *page, position))) co_return Result<void>();
+  co_return co_await metadata::note_rollback(backend.metadata, call.context, backend.clock, "a sync client",
+                                             load_be64(page->next().text().data()), seen);
+}
+
 task<Outcome<ChangePage>> read_changes(const Backend& backend, const Call& call, const std::string& shown, std::size_t limit) {
   const std::string cursor = plain_cursor(call, shown);
   const auto after = parse_cursor(call, cursor);
@@ -210,9 +225,10 @@ task<Outcome<ChangePage>> read_changes(const Backend& backend, const Call& call,
   request.set_limit(static_cast<std::uint32_t>(std::min(limit, kEntriesPerPageMax)));
   const auto read = [&]() -> task<Outcome<metadata::TreePage>> {
     auto found = co_await backend.metadata.tree(call.context, request);
-    // The cursor is from a history that the cluster no longer has.
-    if (!found && found.error().code == Errc::conflict) co_return Failure(kForeignCursor);
-    co_return answered(call, std::move(found));
+    if (found || found.error().code != Errc::conflict) co_return answered(call, std::move(found));
+    // The cursor is from a history that the cluster does not have.
+    const auto checked = co_await check_for_rollback(backend, call, cursor, *after);
+    co_return checked ? Failure(kForeignCursor) : failure(call, checked.error());
   };
   CO_TRY(auto page, co_await read_counted(call, request.limit(), read));
   if (!equal_in_constant_time(cursor, cursor_text(call, page, *after))) co_return Failure(kForeignCursor);

@@ -16,6 +16,7 @@
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/versions.h"
 #include "gateway/policy/statement.h"
+#include "metadata/rollback.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -136,6 +137,9 @@ task<Outcome<std::vector<SyncDisk>>> SyncView::disks(Call& call) const {
     disk.top = SyncDescriber(backend_, call, known)
                    .describe(known.share ? seen_in_share(*known.share, page->subject()) : page->subject());
   }
+  // Two rollbacks to one snapshot skip the same numbers, so only the time tells their histories apart.
+  CO_TRY(const metadata::Rollback last, answered(call, co_await metadata::last_rollback(backend_.metadata, call.context)));
+  for (SyncDisk& disk : out) disk.restored = std::max<WallMicros>(disk.restored, last.noticed_us());
   co_return out;
 }
 

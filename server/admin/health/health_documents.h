@@ -69,8 +69,8 @@ struct ClockStatus {
 BOOST_DESCRIBE_STRUCT(ClockStatus, (), (wall, believed, jumped, behind_seconds))
 
 // The problems that stay until they are acknowledged.
-inline constexpr std::array<std::string_view, 4> kLastingCodes = {"AUDIT_LOST", "EVENTS_LOST", "METADATA_MISMATCH",
-                                                                  "RESTORE_INCOMPLETE"};
+inline constexpr std::array<std::string_view, 5> kLastingCodes = {"AUDIT_LOST", "EVENTS_LOST", "METADATA_MISMATCH",
+                                                                  "RESTORE_INCOMPLETE", "ROLLED_BACK"};
 
 struct AcknowledgeRequest {
   std::string code;

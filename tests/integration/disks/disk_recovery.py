@@ -352,12 +352,11 @@ def restored_snapshot(tenant):
     while_stopped(lambda: subprocess.run(["cp", "-a", drive, snapshot], check=True))
     lost = write(20)
     while_stopped(lambda: (shutil.rmtree(drive), snapshot.rename(drive)))
-    for count in (0, 60):
-        write(count)
-        for cursor in lost:
-            refusal = failure(disk.call("GET", "changes", cursor=cursor))
-            check_equal(refusal, (410, "ForeignCursor"), f"a lost cursor after {count} writes")
-        check_equal(len(disk.changes(kept)[0]), count, "the changes since a cursor that the snapshot has")
+    write(60)
+    check_equal(len(disk.changes(kept)[0]), 60, "the changes since a cursor that the snapshot has")
+    # The first one shows the rollback. The holder of any other may have made changes that are lost.
+    for cursor in (*lost, kept):
+        check_equal(failure(disk.call("GET", "changes", cursor=cursor)), (410, "ForeignCursor"), "a cursor from before")
 
 
 CASES = [every_protocol, folder_as_one_item, erases_one_item, folder_deleted_file_by_file, name_reused, history_across_moves, stolen_device]
