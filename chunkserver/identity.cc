@@ -62,7 +62,8 @@ Result<Identity> read_identity_from(Disk& disk, const char* file) {
 Result<void> write_twice(Disk& disk, const Identity& identity) {
   const std::string wanted = encode_identity(identity, true);
   for (const char* const file : {kIdentityFile, kIdentityCopyFile}) {
-    if (const auto text = read_file(disk, file, kIdentityBytesMax); !text || *text != wanted) TRY_OK(replace_file(disk, file, wanted));
+    if (const auto text = read_file(disk, file, kIdentityBytesMax); !text || *text != wanted)
+      TRY_OK(replace_file(disk, file, wanted));
   }
   return {};
 }
@@ -71,8 +72,8 @@ Result<void> write_twice(Disk& disk, const Identity& identity) {
 
 std::string encode_identity(const Identity& identity, bool is_encrypted) {
   std::string body = fmt::format("{}={}\ncluster={}\ndrive={}\nposition={}\ncreated={}\nmetadata={}\n", kFormatName,
-                                 is_encrypted ? kEncryptedFormat : kFormatVersion, identity.cluster.to_hex(), identity.drive.to_hex(), identity.position,
-                                 identity.created, identity.metadata ? "yes" : "no");
+                                 is_encrypted ? kEncryptedFormat : kFormatVersion, identity.cluster.to_hex(),
+                                 identity.drive.to_hex(), identity.position, identity.created, identity.metadata ? "yes" : "no");
   body += crc_line(body);
   return body;
 }

@@ -80,10 +80,22 @@ Error not_empty(const std::string& path, const std::string& entry) {
 
 // A drive, but neither data nor metadata was ever on it.
 Result<bool> is_unused(Disk& disk) {
-  static const std::set<std::string> kOfEveryDrive{kLockFile, chunkserver::kIdentityFile, chunkserver::kIndexDir,
-                                                   kMembershipFile, kCompleteFile, kCredentialsFile, kMasterKeyFile,
-                                                   kWrappedKeyFile, kKeyNameFile, kAuditKeyFile, kLoginPauseFile, kRunMarkFile,
-                                                   gateway::audit::kFolder, "segments", kNodeKeyFile, chunkserver::kIdentityCopyFile};
+  static const std::set<std::string> kOfEveryDrive{kLockFile,
+                                                   chunkserver::kIdentityFile,
+                                                   chunkserver::kIndexDir,
+                                                   kMembershipFile,
+                                                   kCompleteFile,
+                                                   kCredentialsFile,
+                                                   kMasterKeyFile,
+                                                   kWrappedKeyFile,
+                                                   kKeyNameFile,
+                                                   kAuditKeyFile,
+                                                   kLoginPauseFile,
+                                                   kRunMarkFile,
+                                                   gateway::audit::kFolder,
+                                                   "segments",
+                                                   kNodeKeyFile,
+                                                   chunkserver::kIdentityCopyFile};
   TRY(const auto names, disk.list(""));
   for (const std::string& name : names) {
     if (!kOfEveryDrive.contains(name) && !is_harmless_entry(name)) return false;

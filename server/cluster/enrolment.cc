@@ -125,7 +125,8 @@ Config with_added_drives(const Config& config) {
   const FoundSlots slots = FoundSlots::on(pointers);
   auto added = slots.notes().added_drives();
   // What is wrong with it is said when the drives are opened.
-  if (const auto known = read_membership(pointers, NodeKey()); !slots.is_in_use() && known && *known) added = (*known)->added_drives();
+  if (const auto known = read_membership(pointers, NodeKey()); !slots.is_in_use() && known && *known)
+    added = (*known)->added_drives();
   std::set<DriveId> listed;
   for (Disk* disk : pointers) {
     if (const auto identity = chunkserver::read_identity(*disk)) listed.insert(identity->drive);

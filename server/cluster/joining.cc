@@ -109,7 +109,8 @@ Result<JoinKey> keep_join_key(const std::vector<Disk*>& drives) {
 
 void forget_join_key(const std::vector<Disk*>& drives) {
   for (Disk* drive : drives) {
-    if (read_file(*drive, kJoinKeyFile, kJoinKeyMax)) (void)erase_after(*drive, kJoinKeyFile, [drive] { return drive->remove(kJoinKeyFile); });
+    if (read_file(*drive, kJoinKeyFile, kJoinKeyMax))
+      (void)erase_after(*drive, kJoinKeyFile, [drive] { return drive->remove(kJoinKeyFile); });
   }
 }
 

@@ -459,7 +459,8 @@ task<Result<void>> announce_recovery(metadata::Metadata& metadata, ClusterState 
   co_return Result<void>();
 }
 
-Result<std::string> recover_metadata(const Config& config, const std::vector<std::string>& lost, bool confirmed, LoadMasterKeys master_keys) {
+Result<std::string> recover_metadata(const Config& config, const std::vector<std::string>& lost, bool confirmed,
+                                     LoadMasterKeys master_keys) {
   MetadataRecovery recovery(config, std::move(master_keys));
   Result<std::string> report = recovery.check(lost);
   const Result<void> done = report && confirmed ? recovery.carry_out() : Result<void>();

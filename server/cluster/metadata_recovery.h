@@ -18,7 +18,8 @@ class Metadata;
 namespace gabion::serve {
 
 // `lost` are node names such as "n2". Without `confirmed` nothing changes. Returns the report for the operator. Blocks.
-Result<std::string> recover_metadata(const Config& config, const std::vector<std::string>& lost, bool confirmed, LoadMasterKeys master_keys);
+Result<std::string> recover_metadata(const Config& config, const std::vector<std::string>& lost, bool confirmed,
+                                     LoadMasterKeys master_keys);
 
 class Membership;
 

@@ -209,7 +209,8 @@ Result<KeyPair> credentials_of(const LocalNode& node) {
   const bool has_file = std::ranges::any_of(node.drives, [](const auto& drive) { return may_have(drive, kCredentialsFile); });
   TRY(const OpenedDrives drives, OpenedDrives::at(has_file ? node.drives : std::vector<std::string>(), lent));
   const std::string kept = read_kept(drives.disks(), kCredentialsFile, drives.key()).value_or("");
-  if (const std::size_t colon = kept.find(':'); colon != std::string::npos) return KeyPair(kept.substr(0, colon), kept.substr(colon + 1));
+  if (const std::size_t colon = kept.find(':'); colon != std::string::npos)
+    return KeyPair(kept.substr(0, colon), kept.substr(colon + 1));
   if (!node.drives.empty() && std::ranges::none_of(node.drives, was_formatted)) {
     return Error(Errc::conflict, fmt::format("the server has never run, or its drives are not mounted: {} is no drive yet. "
                                              "Start the server, e.g. with: sudo systemctl start gabion",

@@ -16,9 +16,21 @@ constexpr std::string_view kVariablePrefix = "GABION_";
 // Without the prefix.
 std::vector<std::string> known_variables() {
   std::vector<std::string> known = {
-      "CONFIG",         "ROOT_ACCESS_KEY", "ROOT_ACCESS_KEY_FILE", "ROOT_SECRET_KEY",   "ROOT_SECRET_KEY_FILE",
-      "MASTER_KEY",     "MASTER_KEY_FILE", "RECOVERY_CODE", "RECOVERY_CODE_FILE", "REMOTE_ACCESS_KEY",    "REMOTE_SECRET_KEY", "REMOTE_SESSION_TOKEN",
-      "ADMIN_ENDPOINT", "ADMIN_CA_FILE",   "ADMIN_CONTEXT",
+      "CONFIG",
+      "ROOT_ACCESS_KEY",
+      "ROOT_ACCESS_KEY_FILE",
+      "ROOT_SECRET_KEY",
+      "ROOT_SECRET_KEY_FILE",
+      "MASTER_KEY",
+      "MASTER_KEY_FILE",
+      "RECOVERY_CODE",
+      "RECOVERY_CODE_FILE",
+      "REMOTE_ACCESS_KEY",
+      "REMOTE_SECRET_KEY",
+      "REMOTE_SESSION_TOKEN",
+      "ADMIN_ENDPOINT",
+      "ADMIN_CA_FILE",
+      "ADMIN_CONTEXT",
   };
   for (const Option& option : options()) known.emplace_back(option.env.substr(kVariablePrefix.size()));
   return known;

@@ -21,7 +21,8 @@ Result<std::optional<std::string>> read_wrapped(const std::vector<Disk*>& drives
 
 }  // namespace
 
-Result<SecretKey> load_audit_key(const std::vector<Disk*>& drives, const NodeKey& node_key, const MasterKeys& master, const ClusterId& cluster, Rng& rng) {
+Result<SecretKey> load_audit_key(const std::vector<Disk*>& drives, const NodeKey& node_key, const MasterKeys& master,
+                                 const ClusterId& cluster, Rng& rng) {
   TRY(auto wrapped, read_wrapped(drives, node_key));
   if (!wrapped) wrapped = wrap_key(master, gateway::audit::signing_seed(master.current(), cluster), kPurpose, rng);
   const auto key = unwrap_key(master, *wrapped, kPurpose);

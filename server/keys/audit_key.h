@@ -15,7 +15,8 @@ namespace gabion::serve {
 inline constexpr const char* kAuditKeyFile = "audit.key";
 
 // invalid: no master key opens it.
-Result<SecretKey> load_audit_key(const std::vector<Disk*>& drives, const NodeKey& node_key, const MasterKeys& master, const ClusterId& cluster, Rng& rng);
+Result<SecretKey> load_audit_key(const std::vector<Disk*>& drives, const NodeKey& node_key, const MasterKeys& master,
+                                 const ClusterId& cluster, Rng& rng);
 // Wraps it by the first of these keys.
 Result<void> wrap_audit_key_anew(const std::vector<Disk*>& drives, const NodeKey& node_key, const MasterKeys& master, Rng& rng);
 

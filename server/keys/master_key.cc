@@ -112,8 +112,9 @@ Error missing_master_key() {
 }
 
 Error wrong_master_key() {
-  return {Errc::invalid, "the master key is not the one this node used before. A rotation leaves the old and the new key beside a "
-                         "key file, as FILE.cluster-*.*"};
+  return {Errc::invalid,
+          "the master key is not the one this node used before. A rotation leaves the old and the new key beside a "
+          "key file, as FILE.cluster-*.*"};
 }
 
 void MasterKeyPlace::proven(const std::vector<Disk*>& drives, const std::vector<SecretKey>& keys) {

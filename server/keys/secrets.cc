@@ -84,7 +84,8 @@ Result<Secrets> load_secrets(const std::vector<Disk*>& drives, bool create, Rng&
 
 Result<void> copy_secrets(Disk& drive, const Secrets& secrets, const std::vector<Disk*>& others) {
   // So that its key counts as newer than that of a drive which was away.
-  if (secrets.place->where() == MasterKeyPlace::Where::drives) TRY_OK(copy_kept(others, kMasterKeyFile, secrets.place->node_key(), drive));
+  if (secrets.place->where() == MasterKeyPlace::Where::drives)
+    TRY_OK(copy_kept(others, kMasterKeyFile, secrets.place->node_key(), drive));
   if (secrets.place->vault() != nullptr) TRY_OK(copy_kept(others, kWrappedKeyFile, secrets.place->node_key(), drive));
   // The cluster may have changed the credentials since the start.
   if (secrets.credentials_on_drives) {
@@ -102,7 +103,8 @@ std::vector<Disk*> lacking_master_key(std::vector<Disk*> drives, const Secrets& 
 }
 
 Result<void> restore_master_key(const std::vector<Disk*>& lacking, const std::vector<Disk*>& drives, const Secrets& secrets) {
-  if (!read_kept(drives, key_file_of(secrets), secrets.place->node_key())) return secrets.place->keep(drives, secrets.master_key.all());
+  if (!read_kept(drives, key_file_of(secrets), secrets.place->node_key()))
+    return secrets.place->keep(drives, secrets.master_key.all());
   for (Disk* const drive : lacking) TRY_OK(copy_kept(drives, key_file_of(secrets), secrets.place->node_key(), *drive));
   return {};
 }

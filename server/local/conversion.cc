@@ -14,15 +14,25 @@ namespace {
 
 using Exposure = metadata::cluster::DriveExposure;
 
-constexpr Duration kViewTime = std::chrono::seconds(3), kViewPause = std::chrono::seconds(5);
+constexpr Duration kListTime = std::chrono::seconds(3), kConversionPause = std::chrono::seconds(5);
 
 // Nodes on one machine would lose their host keys together.
-bool has_distant_peer(const ClusterView& view, NodeId self) {
-  const auto own =
-      std::ranges::find_if(view.drives, [self](const DriveView& drive) { return drive.node == self && !drive.machine.empty(); });
-  return own != view.drives.end() && std::ranges::any_of(view.drives, [&](const DriveView& drive) {
-           return drive.node != self && drive.up && !drive.machine.empty() && drive.machine != own->machine;
-         });
+bool has_distant_peer(const std::vector<doc::Node>& nodes, NodeId self) {
+  const auto own = std::ranges::find(nodes, to_string(self), &doc::Node::name);
+  return own != nodes.end() && own->machine &&
+         std::ranges::any_of(nodes, [&](const doc::Node& node) { return node.machine && node.machine != own->machine; });
+}
+
+// Only the leader knows them all.
+task<Result<std::vector<doc::Node>>> list_nodes(AdminAnswers& api, Context ctx) {
+  AdminRequest request;
+  request.method = "GET";
+  request.path = "/admin/v1/nodes";
+  CO_TRY(const auto body, answered_body(co_await api.answer(ctx, std::move(request))));
+  doc::NodeList list;
+  if (!doc::Reader(doc::Reading::exact).read_members(body, list))
+    co_return Error(Errc::corrupt, "the list of nodes is malformed");
+  co_return std::move(list.items);
 }
 
 Result<metadata::PlaintextBytes> measure_drive(Disk& drive, const NodeKey& key) {
@@ -65,11 +75,11 @@ task<Result<void>> Conversion::step(Context ctx) {
   const bool awaits_rotation = !notes.exposed_master_keys().empty() || !notes.exposed_authority().empty();
   const bool awaits_peer = needs_.keeper.exposure() == Exposure::CODE_NOT_SAVED && node_.state().nodes_size() > 1;
   if (!awaits_rotation && !awaits_peer) co_return Result<void>();
-  rest(kViewPause);
-  ctx.deadline = node_.clock.now() + kViewTime;
-  CO_TRY(ClusterView view, co_await needs_.view(ctx));
-  if (has_distant_peer(view, node_.self)) needs_.keeper.note_distant_peer();
-  co_return awaits_rotation ? co_await rotate(ctx, std::move(view)) : Result<void>();
+  rest(kConversionPause);
+  ctx.deadline = node_.clock.now() + kListTime;
+  CO_TRY(auto nodes, co_await list_nodes(needs_.api(), ctx));
+  if (has_distant_peer(nodes, node_.self)) needs_.keeper.note_distant_peer();
+  co_return awaits_rotation ? co_await rotate(ctx, std::move(nodes)) : Result<void>();
 }
 
 // Each checkpoint encrypts some tables, and copies them to the other drives. The audit log converts itself.
@@ -86,7 +96,7 @@ task<Result<void>> Conversion::convert(std::vector<LocalDrive*> drives) {
   const auto before = std::exchange(plaintext_bytes_, sum.states + sum.log + audit);
   if (before.value_or(0) != 0 && plaintext_bytes_ == 0U) LOG(info, "serve", "this node's drives are encrypted");
   if (sum.states + sum.log == 0) co_return Result<void>();
-  if (before == plaintext_bytes_) rest(kViewPause);  // something holds it up, such as a full drive
+  if (before == plaintext_bytes_) rest(kConversionPause);  // something holds it up, such as a full drive
   CO_CHECK(co_await node_.membership.save());
   if (node_.member() == nullptr) co_return Result<void>();
   if (sum.log != 0) co_return co_await node_.member()->forget_erased({});
@@ -95,15 +105,13 @@ task<Result<void>> Conversion::convert(std::vector<LocalDrive*> drives) {
 }
 
 // The new keys must not reach a drive that is still in plaintext.
-task<Result<void>> Conversion::rotate(Context ctx, ClusterView view) {
-  std::erase_if(view.nodes, [](const NodeView& node) { return node.out && !node.awaited; });
-  const auto is_encrypted = [](const NodeView& node) { return node.exposure && node.exposure->cause() > Exposure::CONVERTING; };
-  if (!std::ranges::all_of(view.nodes, is_encrypted)) co_return Result<void>();
+task<Result<void>> Conversion::rotate(Context ctx, std::vector<doc::Node> nodes) {
+  std::erase_if(nodes, [](const doc::Node& node) { return node.state == doc::Presence::out && !node.awaited; });
+  if (!std::ranges::all_of(nodes, [](const doc::Node& node) { return node.encrypted == true; })) co_return Result<void>();
   const KeyNotes notes = needs_.keeper.notes();
   // A node that gets the master key from elsewhere must not be given one that its operator lacks.
-  const bool may_generate =
-      std::ranges::all_of(view.nodes, [](const NodeView& node) { return node.exposure && node.exposure->has_master_key(); }) &&
-      node_.secrets.place->where() == MasterKeyPlace::Where::drives;
+  const bool may_generate = std::ranges::all_of(nodes, [](const doc::Node& node) { return node.master_key_on_drives == true; }) &&
+                            node_.secrets.place->where() == MasterKeyPlace::Where::drives;
   const auto is_exposed = [&notes](const SecretKey& key) {
     return notes.exposed_master_keys().find(fingerprint(key)) != std::string::npos;
   };

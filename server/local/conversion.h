@@ -5,7 +5,8 @@
 #include <functional>
 #include <optional>
 
-#include "server/admin/cluster_view.h"
+#include "server/admin/admin_api.h"
+#include "server/admin/cluster/cluster_documents.h"
 #include "server/local/key_keeper.h"
 
 namespace gabion::serve {
@@ -15,7 +16,7 @@ class Conversion final : public Periodic {
   struct Needs {
     NodeBase& node;
     KeyKeeper& keeper;
-    std::function<task<Result<ClusterView>>(Context)> view;
+    std::function<AdminAnswers&()> api;
     std::function<task<Result<void>>(Context)> rotate_master_key;  // conflict: a rotation is under way
   };
   explicit Conversion(Needs needs);
@@ -26,7 +27,7 @@ class Conversion final : public Periodic {
   task<Result<void>> step(Context ctx) override;
   std::vector<LocalDrive*> unconverted() const;
   task<Result<void>> convert(std::vector<LocalDrive*> drives);
-  task<Result<void>> rotate(Context ctx, ClusterView view);
+  task<Result<void>> rotate(Context ctx, std::vector<doc::Node> nodes);
 
   const Needs needs_;
   NodeBase& node_;

@@ -78,7 +78,8 @@ Result<SecretKey> NodeOpening::open_locally(const std::shared_ptr<MasterKeyPlace
     if (membership.metadata()) TRY_OK(choose_metadata_drives(node, getenv_));
   }
   node.drives.adopt(std::move(unwritable));  // the checks above must not rely on them
-  TRY(SecretKey audit_key, load_audit_key(node.drives.metadata_disks(), node.key, node.secrets.master_key, node.cluster, node.rng));
+  TRY(SecretKey audit_key,
+      load_audit_key(node.drives.metadata_disks(), node.key, node.secrets.master_key, node.cluster, node.rng));
   TRY(node.audit, NodeAudit::open({node.config, node.self, node.cluster, audit_key, node.key, node.drives,
                                    node.readers.get_executor(), node.clock, node.registry}));
   TRY_OK(open_metadata(std::move(left_behind)));
@@ -154,7 +155,7 @@ Result<void> NodeOpening::enter(Enrolled enrolled) {
 }
 
 Result<void> NodeOpening::open_metadata(std::function<task<void>()> left_behind) {
-  NodeMetadata::Options options{node_.config, node_.port, node_.drives,  node_.executor(), node_.readers.get_executor(),
+  NodeMetadata::Options options{node_.config, node_.port, node_.drives,   node_.executor(), node_.readers.get_executor(),
                                 node_.clock,  node_.rng,  node_.registry, node_.key};
   options.is_confirmed_by = [&base = node_](NodeId node) { return base.witnesses->is_confirmed_by(node); };
   options.left_behind = std::move(left_behind);

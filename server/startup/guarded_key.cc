@@ -72,7 +72,12 @@ class VaultPlace final : public MasterKeyPlace {
  public:
   VaultPlace(std::unique_ptr<VaultTransit> vault, std::shared_ptr<MasterKeyPlace> plain, Seal& seal, Executor executor,
              Clock& clock, MetricsRegistry& registry)
-      : MasterKeyPlace(plain->node_key()), vault_(std::move(vault)), plain_(std::move(plain)), seal_(seal), executor_(std::move(executor)), watch_(*vault_, clock) {
+      : MasterKeyPlace(plain->node_key()),
+        vault_(std::move(vault)),
+        plain_(std::move(plain)),
+        seal_(seal),
+        executor_(std::move(executor)),
+        watch_(*vault_, clock) {
     watch_.add_to(registry);
   }
 
@@ -176,7 +181,8 @@ VaultOptions vault_options(const Config& config) {
 
 Result<std::shared_ptr<MasterKeyPlace>> guarded_place(const Config& config, std::shared_ptr<MasterKeyPlace> plain, Seal& seal,
                                                       Executor executor, Clock& clock, MetricsRegistry& registry) {
-  if (config.master_key == "sealed") return std::shared_ptr<MasterKeyPlace>(std::make_shared<OperatorsPlace>(plain->node_key(), seal));
+  if (config.master_key == "sealed")
+    return std::shared_ptr<MasterKeyPlace>(std::make_shared<OperatorsPlace>(plain->node_key(), seal));
   if (config.master_key != "vault") return plain;
   TRY(auto vault, VaultTransit::make(vault_options(config), clock));
   return std::shared_ptr<MasterKeyPlace>(

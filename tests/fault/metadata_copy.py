@@ -71,7 +71,7 @@ def lose_duplicate(drive):
 
 def flip_table(drive, family):
     lose_duplicate(drive)
-    read = Owner(sorted(drive.parent.glob("drive*"))).read
+    read = Owner([drive]).read  # with the host key
     tables = [path for path in state_of(drive).glob("*/*.sst") if b"name" + family in read(path)]  # a table property
     table = max(tables, key=lambda path: path.stat().st_size)
     content = bytearray(table.read_bytes())

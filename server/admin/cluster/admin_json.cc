@@ -277,6 +277,13 @@ doc::Node node_json(const ClusterView& view, const NodeView& node) {
   out.down_seconds = node.up ? 0 : node.down_seconds;
   if (node.maintenance_until != 0) out.maintenance_until = doc::Time{node.maintenance_until};
   if (node.awaited) out.awaited = true;
+  if (node.exposure) {
+    out.encrypted = node.exposure->cause() > metadata::cluster::DriveExposure::CONVERTING;
+    out.master_key_on_drives = node.exposure->has_master_key();
+  }
+  for (const DriveView& drive : view.drives) {
+    if (node.up && drive.node == node.id && !drive.machine.empty()) out.machine = drive.machine;
+  }
   const Space space = space_of(view, node.id);
   out.drives = space.drives;
   out.drives_up = space.drives_up;

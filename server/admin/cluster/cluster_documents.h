@@ -256,10 +256,14 @@ struct Node {
   Nullable<std::uint64_t> capacity_bytes, used_bytes;
   std::optional<Time> maintenance_until;
   std::optional<bool> awaited;  // it is out, and is taken back when it returns
+  // Absent while it is down.
+  std::optional<std::string> machine;  // changes at each boot
+  std::optional<bool> encrypted;       // its drives have been converted
+  std::optional<bool> master_key_on_drives;
 };
 BOOST_DESCRIBE_STRUCT(Node, (),
                       (name, state, leader, roles, domain, address, s3_endpoint, admin_endpoint, down_seconds, drives, drives_up,
-                       capacity_bytes, used_bytes, maintenance_until, awaited))
+                       capacity_bytes, used_bytes, maintenance_until, awaited, machine, encrypted, master_key_on_drives))
 
 struct NodeList {
   std::vector<Node> items;

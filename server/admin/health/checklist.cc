@@ -92,7 +92,8 @@ std::string check_master_key(const ClusterSurvey& survey, doc::Check& check) {
   if (!holding.empty() && std::ranges::any_of(survey.view.nodes, is_exposed)) {
     add_warning(check, "MASTER_KEY_ON_DRIVES",
                 fmt::format("the master key is on the drives of {}, and one of them is enough to decrypt the data", holding),
-                "see the line `theft` of gabion admin status. Or, on each node, run gabion admin cluster move-master-key FILE with a file on another device and follow its steps; "
+                "see the line `theft` of gabion admin status. Or, on each node, run gabion admin cluster move-master-key FILE "
+                "with a file on another device and follow its steps; "
                 "then run gabion admin cluster rotate-master-key, and keep a copy of the new key");
   }
   std::string summary = holding.empty() ? "no node keeps the master key on its drives" : "no single drive reveals the master key";

@@ -1,11 +1,12 @@
 """A mirror needs two of its two drives and its host. A single drive keeps its key in plaintext until the recovery code is saved,
-and then opens with the host key or that code. The drives are separate file systems."""
+and then opens with the host key or that code. A peer on another machine takes the place of the code. The drives are separate file systems."""
 
 import contextlib
 import shutil
 import subprocess
+import uuid
 
-from operator_cli import admin, wait_status
+from operator_cli import admin, founder, joiner, wait_status
 from outcome import can_mount, check, check_equal, leave_out, run_test, runs_on_temporary_storage
 from server import Server
 from stolen import BUCKET, CONTENT, KEY, key_forms, on_node, plant, revealed
@@ -82,13 +83,37 @@ def single_drive(directory, drives):
     check_serves(server)
 
 
+def with_peers(directory, drives):
+    first = founder(directory / "n1", drives[:1])
+    planted = key_forms("node key", on_node(first, "recovery-code"))
+    near, far = joiner(first, directory / "n2", drives[1:2]).start(), joiner(first, directory / "n3", drives[2:])
+    wait_exposure(first, "until you save the code")
+    check_equal(list(revealed(first.drives, planted)), ["node key"], "what the drive shows beside a peer on its own machine")
+    (directory / "boot_id").write_text(f"{uuid.uuid4()}\n")
+    far.wrap = ["unshare", "-m", "sh", "-c", f'mount --bind {directory}/boot_id /proc/sys/kernel/random/boot_id && "$@"; exit', "sh"]
+    far.start()
+    wait_exposure(first, NOTHING)
+    for server in (first, near, far):
+        server.kill()
+    check_equal(revealed(first.drives, planted), {}, "what the drive shows")
+    lose_system_disk(first)
+    check_refuses(first, "--for-peer")
+    first.environment["GABION_RECOVERY_CODE"] = on_node(far, "recovery-code", "--for-peer")
+    for server in (first, near, far):
+        server.start(wait=False)
+    first.wait_ready()
+    for server in (first, near, far):
+        server.kill()
+
+
 def body(directory):
     if runs_on_temporary_storage():
         leave_out("mounts", "the host key needs a lasting file system")
     elif can_mount(directory):
-        with separate_drives(directory / "mounts", 3) as drives:
+        with separate_drives(directory / "mounts", 6) as drives:
             mirror(directory / "mirror", drives[:2])
-            single_drive(directory / "single", drives[2:])
+            single_drive(directory / "single", drives[2:3])
+            with_peers(directory / "peers", drives[3:])
 
 
 run_test(body)

@@ -137,9 +137,9 @@ TEST_CASE("no power cut in a change of drives takes a way to the key away") {
   struct Change {
     std::vector<std::size_t> before, after;
   };
-  const Change change = GENERATE(Change{{0}, {0, 1, 2}}, Change{{0, 1, 2}, {0, 1, 2, 3}}, Change{{0, 1, 2, 3}, {0, 1, 2, 3, 4}},
-                                 Change{{0, 1, 2, 3, 4, 5}, {0, 1, 2, 3, 4, 6}}, Change{{0, 1, 2, 3, 4}, {0, 1, 2, 3}},
-                                 Change{{0, 1, 2}, {0, 1}});
+  const Change change =
+      GENERATE(Change{{0}, {0, 1, 2}}, Change{{0, 1, 2}, {0, 1, 2, 3}}, Change{{0, 1, 2, 3}, {0, 1, 2, 3, 4}},
+               Change{{0, 1, 2, 3, 4, 5}, {0, 1, 2, 3, 4, 6}}, Change{{0, 1, 2, 3, 4}, {0, 1, 2, 3}}, Change{{0, 1, 2}, {0, 1}});
   const auto survives = [](KeyedDrives& node, const std::vector<std::size_t>& drives) {
     return node.survives(drives, erasure::default_profile(drives.size()).parity);
   };
