@@ -82,6 +82,7 @@ task<void> BulkJob::finish(Result<void> outcome) {
   }
   responder_.detail =
       fmt::format("status={} done={} failed={}", report.status, report.counts.front().second, report.failures.size());
+  responder_.record(200);  // first, so that a kill cannot lose it
   std::string body = report.render(type_);
   if (!exchange.responded()) {
     if (type_.ends_with("/xml")) body.insert(0, kXmlDeclaration);
@@ -89,7 +90,6 @@ task<void> BulkJob::finish(Result<void> outcome) {
   }
   body.insert(0, "\r\n\r\n");
   if (co_await exchange.write(Bytes::unowned(as_bytes(body)))) co_await exchange.end_chunked();
-  responder_.record(200);
 }
 
 }  // namespace gabion::gateway::swift::front

@@ -197,7 +197,9 @@ task<void> FormUpload::run() {
   Responder responder = request_.responder("FormPost");
   if (grant_) responder.set_caller(grant_->identity, "");
   responder.detail = message;
-  if (redirect_.empty() || status == 401) {
+  const bool redirects = !redirect_.empty() && status != 401;
+  responder.record(redirects ? 303 : status);  // first, so that a kill cannot lose it
+  if (!redirects) {
     std::string body = !read ? "FormPost: " + message : last_.ok() ? status_line(status) : last_.body;
     co_await responder.respond(status, kPlainText, std::move(body));
     co_return;
