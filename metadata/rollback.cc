@@ -11,13 +11,14 @@ namespace gabion::metadata {
 namespace {
 
 constexpr Duration kNumberSkipTime = std::chrono::seconds(10);
+constexpr const char* kSkipsRecord = "skips-after-rollback";
 
 task<Result<Stored<Rollback>>> read_rollback(Metadata& metadata, Context ctx) {
   CO_TRY(const auto found, co_await metadata.follower().read<Rollback>(ctx, kRollbackRecord));
   co_return found.empty() ? Stored<Rollback>() : found.front();
 }
 
-// It is never repeated: a commit that fails may still happen, and a group has room for only 255 skips.
+// A commit that fails is not repeated, as it may still happen.
 task<bool> skip_numbers_of(Metadata& metadata, Context ctx, GroupId group) {
   Command command;
   command.set_group(group);
@@ -27,6 +28,33 @@ task<bool> skip_numbers_of(Metadata& metadata, Context ctx, GroupId group) {
   LOG(warn, "metadata", "a group may use the numbers of lost changes again", field("group", group),
       field("error", skipped.error().message));
   co_return false;
+}
+
+// Whoever began this may have died, so each witness does it until one has finished. A group has room for only 255 skips, so the
+// attempts are counted: the record has the time at which the rollback was noticed, and a '+' for each.
+task<Result<void>> skip_numbers_after(Metadata& metadata, Context ctx, Clock& clock, WallMicros noticed) {
+  CO_TRY(const std::vector<GroupId> groups, co_await metadata.groups(ctx));
+  const std::string none = std::to_string(noticed), all = none + "+++";
+  for (;;) {
+    Record attempts;
+    const auto read = [&attempts](const RecordFollower::Records& records, RecordFollower::Version) {
+      if (const auto found = records.find(kSkipsRecord); found != records.end()) attempts = found->second;
+    };
+    CO_CHECK(co_await metadata.follower().look(ctx, read));
+    if (attempts.value() == all) co_return Result<void>();
+    const std::string next = (attempts.value().starts_with(none) ? attempts.value() : none) + "+";
+    const auto written = co_await metadata.follower().replace(ctx, kSkipsRecord, attempts.revision(), next);
+    if (written) break;
+    if (written.error().code != Errc::conflict) co_return written;
+  }
+  std::vector<task<bool>> skips;
+  skips.reserve(groups.size());
+  for (const GroupId group : groups)
+    skips.push_back(skip_numbers_of(metadata, {.deadline = clock.now() + kNumberSkipTime}, group));
+  co_await gather(std::move(skips));
+  // If this fails, a later witness only skips more numbers.
+  (void)co_await metadata.follower().write({.deadline = clock.now() + kNumberSkipTime}, kSkipsRecord, all);
+  co_return Result<void>();
 }
 
 // The clock may be wrong now or in the lost period, so a time in the future hides the next rollback for at most a day.
@@ -40,7 +68,6 @@ bool is_known(const Rollback& last, WallMicros until, WallMicros now) {
 
 task<Result<void>> note_rollback(Metadata& metadata, Context ctx, Clock& clock, std::string witness, WallMicros from,
                                  WallMicros until) {
-  CO_TRY(const std::vector<GroupId> groups, co_await metadata.groups(ctx));
   for (;;) {
     CO_TRY(const Stored<Rollback> last, co_await read_rollback(metadata, ctx));
     const WallMicros now = clock.wall();
@@ -52,21 +79,17 @@ task<Result<void>> note_rollback(Metadata& metadata, Context ctx, Clock& clock, 
       next.set_noticed_us(now);
       next.set_witness(witness);
     } else if (next.from_us() == last.value.from_us() && next.until_us() == last.value.until_us()) {
-      co_return Result<void>();
+      co_return co_await skip_numbers_after(metadata, ctx, clock, next.noticed_us());
     }
     const auto written = co_await metadata.follower().replace(ctx, kRollbackRecord, last.revision, next.SerializeAsString());
     if (!written && written.error().code == Errc::conflict) continue;
-    if (!written || !is_new) co_return written;
-    break;
+    CO_CHECK(written);
+    if (is_new) {
+      LOG(error, "metadata", "the cluster was rolled back, and has lost changes", field("witness", witness),
+          field("from", iso_date(from)), field("until", iso_date(until)));
+    }
+    co_return co_await skip_numbers_after(metadata, ctx, clock, next.noticed_us());
   }
-  LOG(error, "metadata", "the cluster was rolled back, and has lost changes", field("witness", witness),
-      field("from", iso_date(from)), field("until", iso_date(until)));
-  std::vector<task<bool>> skips;
-  skips.reserve(groups.size());
-  for (const GroupId group : groups)
-    skips.push_back(skip_numbers_of(metadata, {.deadline = clock.now() + kNumberSkipTime}, group));
-  co_await gather(std::move(skips));
-  co_return Result<void>();
 }
 
 task<Result<Rollback>> last_rollback(Metadata& metadata, Context ctx) {
