@@ -20,8 +20,9 @@ using Snapshots = std::function<task<Result<std::string>>(Context)>;
 using Redact =
     std::function<Result<std::string>(std::string_view snapshot, std::string_view newest, const gateway::data::Destruction&)>;
 
-// After a rollback, revokes again what was revoked between the two configuration snapshots.
-using RepeatRevocations = std::function<task<Result<void>>(Definition, std::string first, std::string last)>;
+// After a rollback, revokes again what was revoked between the two configuration snapshots: see restore/lost_revocations.h.
+using RepeatRevocations = std::function<task<Result<void>>(Definition, std::string first, std::string last,
+                                                           WallMicros created_after, WallMicros created_before)>;
 
 struct Work {
   Backups& backups;

@@ -81,7 +81,12 @@ task<Result<void>> WriterClaim::repeat_revocations(repository::Repository reposi
   const auto repeat = [&]() -> task<Result<void>> {
     CO_TRY(repository::Config first, co_await repository.config(lost.from_us()));
     CO_TRY(repository::Config last, co_await repository.config(std::nullopt));
-    co_return co_await work_.repeat_revocations(state_.definition, std::move(first.content), std::move(last.content));
+    const WallMicros after = first.time_us <= lost.from_us() ? first.time_us : 0;
+    // What is created after the rollback is newer than the lost period, unless the clock has gone back too.
+    const WallMicros before =
+        std::min<WallMicros>(last.time_us, lost.until_us() < lost.noticed_us() ? lost.until_us() : lost.from_us());
+    co_return co_await work_.repeat_revocations(state_.definition, std::move(first.content), std::move(last.content), after,
+                                                before);
   };
   const auto repeated = co_await repeat();
   // Damage must not stop the backup for good.

@@ -14,7 +14,8 @@ from link_visitor import Visitor
 from nextcloud_cmd import Desktop
 from operator_cli import admin, problems, wait_code, wait_code_gone
 from outcome import check, check_equal, run_test, say, wait_until
-from people import Office, home
+from people import Office, home, works
+from s3 import Credentials
 from server import Server
 from sync_client import Computer
 from trio import Snapshot, is_frozen, start_together, start_trio
@@ -190,6 +191,51 @@ def only_a_revocation(directory):
     server.stop()
 
 
+def unsaved_access(directory):
+    """The backup was away when the access was given, and its configurations before and after that are the same."""
+    site, repository = Site(directory), Repository(directory)
+    office, server = site.office, site.server
+    disk = office.api.create("team")
+    disk.put("plan", b"plan")
+    repository.add(server)
+    away = directory / "away"
+
+    def move(source, target):
+        server.stop()
+        source.rename(target)
+        site.restart()
+
+    def grant(user):
+        office.command("user", "create", user)
+        key = office.json("key", "create", "ann")
+        link = disk.must("POST", "links", {"path": "plan", "access": "download"})
+        return user, Credentials(key["accessKey"], key["secretKey"]), link
+
+    def access(user, key, link):
+        return [office.states()[user] != "disabled", works(DiskApi.of(server, key)), Visitor(server, link).get("content").ok]
+
+    move(repository.path, away)
+    revoked = user, key, link = grant("bob")
+    site.take_snapshot()
+    move(away, repository.path)
+    flush(server)
+    office.command("user", "rm", user, "--yes")
+    office.command("key", "rm", key.access_key, "--yes")
+    disk.must("DELETE", "links", id=link["id"])
+    disk.put("lost", b"lost")
+    flush(server)
+    move(repository.path, away)
+    site.roll_back()
+    new = grant("carl")
+    check_equal(access(*revoked), [True] * 3, "the access before the backup returns")
+    move(away, repository.path)
+    flush(server)
+    check_equal(access(*revoked), [False] * 3, "the revoked access")
+    check_equal(access(*new), [True] * 3, "the access that was given after the rollback")
+    check(works(site.as_ann()), "an older key was revoked")
+    server.stop()
+
+
 def sync_client(directory):
     site = Site(directory)
     desktop = site.desktop()
@@ -263,7 +309,7 @@ def three_nodes(directory):
 
 
 def body(directory):
-    for case in (marker, copy_beside_original, backup, only_a_revocation, sync_client, three_nodes):
+    for case in (marker, copy_beside_original, backup, only_a_revocation, unsaved_access, sync_client, three_nodes):
         if case.__name__ in sys.argv[1:] or not sys.argv[1:]:
             say(case.__name__)
             case(directory / case.__name__)

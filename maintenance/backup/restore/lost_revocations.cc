@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <set>
 #include <utility>
@@ -10,6 +11,7 @@
 #include "common/log.h"
 #include "gateway/data/keys/key_records.pb.h"
 #include "gateway/iam/directory.h"
+#include "gateway/iam/record_names.h"
 #include "gateway/links/store.h"
 #include "gateway/objects/container.pb.h"
 #include "gateway/usage/books.h"
@@ -48,12 +50,45 @@ std::set<std::string> changed_names(const ValuesByName& from, const ValuesByName
   return names;
 }
 
+// Switches off those working keys and users of an account's record for which `ends` is true. Returns whether there was one.
+bool end_credentials(metadata::Record& record, const std::function<bool(const std::string& id, WallMicros created)>& ends) {
+  namespace iam = gateway::iam;
+  bool has_ended = false;
+  const auto is_ended = [&](const auto& credential) {
+    return ends(credential.id(), credential.created_us()) && (has_ended = true);
+  };
+  const auto end_keys_and_store = [&](auto& holder) {
+    for (iam::AccessKey& key : *holder.mutable_keys()) {
+      if (!key.inactive() && is_ended(key)) key.set_inactive(true);
+    }
+    if (has_ended) record.set_value(holder.SerializeAsString());
+  };
+  const iam::RecordName name = iam::parse_record_name(record.key());
+  if (iam::User user; name.kind == "user" && user.ParseFromString(record.value())) {
+    if ((!user.disabled() || user.disabled_by_directory()) && is_ended(user)) {
+      user.set_disabled(true);
+      user.clear_disabled_by_directory();
+    }
+    end_keys_and_store(user);
+  } else if (iam::Tenant tenant; name.kind == "tenant" && tenant.ParseFromString(record.value())) {
+    for (iam::AdminKey& admin : std::exchange(*tenant.mutable_admin_keys(), {})) {
+      if (!is_ended(admin.key())) *tenant.add_admin_keys() = std::move(admin);
+    }
+    end_keys_and_store(tenant);
+  }
+  return has_ended;
+}
+
 void log_revoked(const std::string& what) { LOG(warn, "backup", "revoked again after a rollback", field("what", what)); }
 
 class LostRevocations {
  public:
-  LostRevocations(const Services& services, Snapshot first, Snapshot last)
-      : services_(services), first_(std::move(first)), last_(std::move(last)) {}
+  LostRevocations(const Services& services, Snapshot first, Snapshot last, WallMicros created_after, WallMicros created_before)
+      : services_(services),
+        first_(std::move(first)),
+        last_(std::move(last)),
+        created_after_(created_after),
+        created_before_(created_before) {}
 
   task<Result<void>> repeat(const Definition& definition) {
     // Before the snapshot, so that a change in between fails the check of a document's revision.
@@ -63,7 +98,10 @@ class LostRevocations {
     CO_TRY(const std::string captured, co_await capture.snapshot(services_.soon()));
     CO_TRY(Snapshot live, parse_snapshot(captured));
     // The backup of a bucket has no credentials.
-    if (definition.bucket().empty()) CO_CHECK(co_await revoke_accounts(live));
+    if (definition.bucket().empty()) {
+      CO_CHECK(co_await revoke_unsaved_credentials(live));
+      CO_CHECK(co_await revoke_accounts(live));
+    }
     const auto now = by_id(live.buckets()), later = by_id(last_.buckets()), stored = by_id(listed);
     for (const metadata::Bucket& first : first_.buckets()) {
       const BucketKey id(first.id(), first.created_us());
@@ -85,6 +123,9 @@ class LostRevocations {
     return out;
   }
 
+  bool may_be_unsaved(WallMicros created) const { return created_after_ < created && created < created_before_; }
+
+  task<Result<void>> revoke_unsaved_credentials(Snapshot live);
   task<Result<void>> revoke_accounts(Snapshot live);
   task<Result<void>> revoke_rights(const metadata::Bucket& live, const metadata::Bucket& stored, const metadata::Bucket& first,
                                    const metadata::Bucket& last);
@@ -94,7 +135,32 @@ class LostRevocations {
 
   const Services& services_;
   const Snapshot first_, last_;
+  const WallMicros created_after_, created_before_;
 };
+
+task<Result<void>> LostRevocations::revoke_unsaved_credentials(Snapshot live) {
+  std::set<std::string> working;
+  for (metadata::Record record : last_.accounts()) {
+    end_credentials(record, [&working](const std::string& id, WallMicros) {
+      working.insert(id);
+      return false;
+    });
+  }
+  const auto ends = [&](const std::string& id, WallMicros created) { return may_be_unsaved(created) && !working.contains(id); };
+  std::vector<metadata::Record> stored;
+  const auto read_stored = [&](const metadata::RecordFollower::Records& records, metadata::RecordFollower::Version) {
+    for (const metadata::Record& record : live.accounts()) {
+      if (const auto found = records.find(record.key()); found != records.end()) stored.push_back(found->second);
+    }
+  };
+  CO_CHECK(co_await services_.metadata.follower().look(services_.soon(), read_stored));
+  for (metadata::Record& record : stored) {
+    if (!end_credentials(record, ends)) continue;
+    CO_CHECK(co_await services_.metadata.follower().replace(services_.soon(), record.key(), record.revision(), record.value()));
+    log_revoked(record.key());
+  }
+  co_return Result<void>();
+}
 
 task<Result<void>> LostRevocations::revoke_accounts(Snapshot live) {
   const ValuesByName first = accounts_by_key(first_), last = accounts_by_key(last_);
@@ -186,9 +252,11 @@ task<Result<void>> LostRevocations::revoke_links(Snapshot live) {
   for (const metadata::Bucket& bucket : live.buckets()) disks.insert(bucket.id());
   keep_common_links(live, last_, disks);
   const ValuesByName after = links_by_id(live);
-  for (const std::string& id : changed_names(links_by_id(first_), links_by_id(last_))) {
+  const std::set<std::string> changed = changed_names(links_by_id(first_), links_by_id(last_));
+  for (const auto& [id, saved] : before) {
     links::Record link, kept;
-    if (!before.contains(id) || !link.ParseFromString(before.at(id))) continue;
+    if (!link.ParseFromString(saved)) continue;
+    if (!changed.contains(id) && (after.contains(id) || !may_be_unsaved(link.created_us()))) continue;
     if (!after.contains(id) || !kept.ParseFromString(after.at(id))) {
       CO_CHECK(co_await store.erase(services_.soon(), links::IndexEntry(link)));
       log_revoked("the share link " + id);
@@ -225,11 +293,11 @@ task<Result<void>> LostRevocations::disable_keys() {
 
 }  // namespace
 
-task<Result<void>> repeat_revocations(const Services& services, Definition definition, std::string first, std::string last) {
-  if (first == last) co_return Result<void>();
+task<Result<void>> repeat_revocations(const Services& services, Definition definition, std::string first, std::string last,
+                                      WallMicros created_after, WallMicros created_before) {
   CO_TRY(Snapshot earlier, parse_snapshot(first));
   CO_TRY(Snapshot later, parse_snapshot(last));
-  LostRevocations lost(services, std::move(earlier), std::move(later));
+  LostRevocations lost(services, std::move(earlier), std::move(later), created_after, created_before);
   co_return co_await lost.repeat(definition);
 }
 
