@@ -27,7 +27,8 @@ Result<void> check_outside_other_drives(const std::vector<std::string>& drives) 
       above = above.parent_path();
       if (!std::filesystem::exists(above / chunkserver::kIdentityFile, ignored)) continue;
       return Error(Errc::invalid, fmt::format("{0} is inside the drive {1} of an existing cluster. Start on {1} for its data, "
-                                              "or choose a folder outside it", drive, above.string()));
+                                              "or choose a folder outside it",
+                                              drive, above.string()));
     }
   }
   return {};
@@ -71,19 +72,20 @@ Result<void> check_drives(erasure::Profile profile, const Config& config) {
 // It has the first copy of everything.
 Result<void> check_founder(const Config& config) {
   if (config.cluster_create == "no") {
-    return Error(Errc::invalid, "all drives are empty and cluster.create is no: check that the drives are mounted. To create a "
-                                "new cluster on them, start once with --cluster-create yes");
+    return Error(Errc::invalid,
+                 "all drives are empty and cluster.create is no: check that the drives are mounted. To create a "
+                 "new cluster on them, start once with --cluster-create yes");
   }
   const metadata::NodeInfo node = describe_node(config);
   if (node.metadata() && node.chunkserver()) return {};
-  return Error(Errc::invalid, "the first node of a cluster needs the metadata and chunkserver roles; to join an existing cluster "
-                              "instead, set cluster.join and cluster.token");
+  return Error(Errc::invalid,
+               "the first node of a cluster needs the metadata and chunkserver roles; to join an existing cluster "
+               "instead, set cluster.join and cluster.token");
 }
 
 Result<void> check_secrets(const Joined& joined, const Secrets& secrets) {
   if (secrets.access_key != joined.reply.access_key() || secrets.secret_key != joined.reply.secret_key()) {
-    return Error(Errc::invalid,
-                 "GABION_ROOT_ACCESS_KEY and GABION_ROOT_SECRET_KEY do not match the cluster's; leave them unset");
+    return Error(Errc::invalid, "GABION_ROOT_ACCESS_KEY and GABION_ROOT_SECRET_KEY do not match the cluster's; leave them unset");
   }
   if (as_text(secrets.master_key.current().view()) != joined.reply.master_key()) {
     return Error(Errc::invalid, "GABION_MASTER_KEY does not match the cluster's; leave it unset");
@@ -95,18 +97,36 @@ bool has_membership(const std::vector<Disk*>& drives) {
   return std::ranges::any_of(drives, [](Disk* drive) { return drive->open(kMembershipFile, OpenMode::read).has_value(); });
 }
 
+// Those that are kept off the drives, so that the node key is never on them without one. An operator who unseals a new cluster
+// must be authenticated, so generated credentials have to be stored first.
+Result<std::vector<SecretKey>> first_master_keys(const Config& config, const std::optional<Joined>& joined,
+                                                 const std::vector<Disk*>& drives, MasterKeyPlace& place,
+                                                 const RootCredentials& root, Rng& rng) {
+  std::vector<SecretKey> keys;
+  if (place.where() == MasterKeyPlace::Where::drives) return keys;
+  if (place.where() == MasterKeyPlace::Where::environment) return place.load({}, root);
+  if (joined) {
+    TRY(keys.emplace_back(), SecretKey::from_raw(joined->reply.master_key()));
+  } else {
+    if (config.master_key == "sealed" && root.access_key.empty()) return keys;
+    TRY(keys, place.load(drives, root));
+  }
+  if (keys.empty()) keys.push_back(SecretKey::random(rng));
+  TRY_OK(place.keep(drives, keys));
+  return keys;
+}
+
 // A node that joins a cluster whose upgrade is not finished gets its key later, like the others.
 Result<void> create_first_key(const Config& config, erasure::Profile profile, const std::optional<Joined>& joined,
-                              const std::vector<OpenDrive>& drives, MasterKeyPlace& place, Rng& rng) {
+                              const std::vector<OpenDrive>& drives, MasterKeyPlace& place, const RootCredentials& root,
+                              Rng& rng) {
   if (joined && joined->reply.state().level() < metadata::kNewestLevel) return {};
   const NodeId self{joined ? joined->reply.node() : 1};
   KeyFacts facts;
   facts.code = profile;
   if (joined) add_cluster_facts(facts, joined->reply.state(), self);
-  std::vector<SecretKey> master_keys;
-  if (place.where() == MasterKeyPlace::Where::environment) {
-    TRY(master_keys, place.load({}, {}));
-  }
+  for (Disk* const drive : disks_of(drives)) TRY_OK(forget_text({drive}, kNodeKeyFile));  // of an interrupted attempt
+  TRY(auto master_keys, first_master_keys(config, joined, metadata_disks_of(drives), place, root, rng));
   facts.has_master_key = master_keys.empty();
   return create_node_key(place.node_key(), config, drives, std::move(facts), std::move(master_keys), self, rng);
 }
@@ -167,19 +187,18 @@ Result<DriveSet> reopen_drives(const Config& config, Clock& clock, Rng& rng) {
   const erasure::Profile profile = erasure::default_profile(config.data_drive_count());
   TRY(DriveSet set, open_drives(with_added_drives(config), profile, refuse, clock, rng));
   if (set.unwritable.empty()) return set;
-  return Error(Errc::invalid, set.unwritable.front().path + " cannot be written, but may hold the newest metadata: make it "
-                                                            "writable, or copy it to a drive that is");
+  return Error(Errc::invalid, set.unwritable.front().path +
+                                  " cannot be written, but may hold the newest metadata: make it "
+                                  "writable, or copy it to a drive that is");
 }
 
 Result<Enrolled> enrol(const Config& config, erasure::Profile profile, const std::function<const char*(const char*)>& getenv,
-                       const std::shared_ptr<MasterKeyPlace>& place,
-                       const Executor& executor, Clock& clock, Rng& rng) {
+                       const std::shared_ptr<MasterKeyPlace>& place, const Executor& executor, Clock& clock, Rng& rng) {
   if (const auto node = describe_node(config); !config.metadata_drives.empty() && !(node.metadata() && node.chunkserver())) {
     return Error(Errc::invalid, "metadata.drives is for nodes that have both the metadata and the chunkserver role");
   }
   std::optional<Joined> joined;
-  const ClusterOfNew cluster_of_new = [&](std::optional<ClusterId> begun,
-                                          const std::vector<Disk*>& drives) -> Result<ClusterId> {
+  const ClusterOfNew cluster_of_new = [&](std::optional<ClusterId> begun, const std::vector<Disk*>& drives) -> Result<ClusterId> {
     TRY_OK(check_node_marker(config, begun));
     if (begun && has_membership(drives)) return *begun;
     if (config.cluster_join.empty()) {
@@ -199,13 +218,11 @@ Result<Enrolled> enrol(const Config& config, erasure::Profile profile, const std
   TRY(DriveSet set, open_drives(with_added_drives(config), profile, cluster_of_new, clock, rng));
   TRY_OK(check_node_marker(config, set.cluster));
   const NodeKey& key = place->node_key();
+  TRY(const RootCredentials root, root_from_environment(getenv));
   if (set.fresh && !has_membership(disks_of(set.drives))) {
-    TRY_OK(create_first_key(config, profile, joined, set.drives, *place, rng));
+    TRY_OK(create_first_key(config, profile, joined, set.drives, *place, root, rng));
   } else {
-    const auto master_keys = [&](const std::vector<Disk*>& drives) -> Result<std::vector<SecretKey>> {
-      TRY(const RootCredentials root, root_from_environment(getenv));
-      return place->load(drives, root);
-    };
+    const auto master_keys = [&](const std::vector<Disk*>& drives) { return place->load(drives, root); };
     TRY_OK(open_node_key(key, config, set, getenv, master_keys, rng));
   }
   Enrolled out;
@@ -223,12 +240,15 @@ Result<Enrolled> enrol(const Config& config, erasure::Profile profile, const std
     TRY(out.secrets, load_secrets(metadata_disks_of(out.drives), false, rng, getenv, place));
     TRY_OK(check_secrets(*joined, out.secrets));
   }
-  if (joined) out.membership = membership_of(*joined, config);
-  else if (known) out.membership = *std::move(known);
-  else if (out.fresh) out.membership = first_of(out.cluster);
-  else return Error(Errc::corrupt,
-                    fmt::format("the file '{}' is missing from all drives: this node has lost its cluster identity",
-                                kMembershipFile));
+  if (joined)
+    out.membership = membership_of(*joined, config);
+  else if (known)
+    out.membership = *std::move(known);
+  else if (out.fresh)
+    out.membership = first_of(out.cluster);
+  else
+    return Error(Errc::corrupt, fmt::format("the file '{}' is missing from all drives: this node has lost its cluster identity",
+                                            kMembershipFile));
   if (out.membership.cluster() != out.cluster.raw()) {
     return Error(Errc::invalid, "the drives given belong to two clusters");
   }
@@ -242,8 +262,9 @@ Result<Enrolled> enrol(const Config& config, erasure::Profile profile, const std
   if (out.fresh) TRY_OK(write_membership(disks_of(out.drives), key, out.membership));
   if (joined) forget_join_key(disks_of(out.drives));
   if (out.membership.state().nodes_size() < 2 && metadata_disks_of(out.drives).empty()) {
-    return Error(Errc::invalid, "none of the metadata drives is present and writable: check that the drives are mounted, and "
-                                "that metadata.drives is set if the node had it");
+    return Error(Errc::invalid,
+                 "none of the metadata drives is present and writable: check that the drives are mounted, and "
+                 "that metadata.drives is set if the node had it");
   }
   if (joined) return out;
   TRY(out.secrets, load_secrets(metadata_disks_of(out.drives), out.founding, rng, getenv, place));

@@ -80,6 +80,7 @@ KeyPlan plan_key(const KeyFacts& facts) {
   const bool one_drive_suffices = drives <= 2 || (!facts.has_peers && facts.code.data == 1 && left < 2);
   if (one_drive_suffices && !(is_host_apart && (drives == 2 || facts.has_second_way))) {
     plan.slots.has_plaintext = true;
+    plan.slots.staying = facts.staying;
     plan.exposure = is_host_apart ? Exposure::CODE_NOT_SAVED : Exposure::ONE_VOLUME;
     return plan;
   }

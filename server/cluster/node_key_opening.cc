@@ -5,7 +5,6 @@
 #include "common/crypto/master_keys.h"
 #include "server/cluster/node_marker.h"
 #include "server/keys/environment.h"
-#include "server/keys/kept_text.h"
 #include "server/keys/master_key.h"
 #include "server/keys/recovery_code.h"
 
@@ -56,7 +55,6 @@ Result<void> create_node_key(const NodeKey& key, const Config& config, const std
                              std::vector<SecretKey> master_keys, NodeId node, Rng& rng) {
   std::vector<SlotDrive> targets;
   for (const OpenDrive& drive : drives) {
-    TRY_OK(forget_text({drive.disk.get()}, kNodeKeyFile));  // of an interrupted attempt
     facts.present.push_back({drive.identity.drive, drive.location.device});
     targets.push_back({drive.identity.drive, drive.disk.get(), true});
   }

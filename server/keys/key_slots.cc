@@ -44,6 +44,10 @@ std::map<std::string, Shares> shares_by_split(const std::vector<KeySlots>& all) 
   return splits;
 }
 
+bool has_only_master_slots(const KeySlots& slots) {
+  return slots.shares().empty() && slots.plaintext().empty() && slots.by_host_key().empty();
+}
+
 SecretKey host_key_of(const SecretKey& key) { return derive_key(key, "host key"); }
 
 Result<SecretKey> read_host_key(const std::string& file) {
@@ -113,10 +117,13 @@ class SlotWriter {
     slots.set_name(name_);
     slots.set_is_in_use(is_in_use || std::ranges::any_of(stored, &KeySlots::is_in_use));
     slots.set_is_converted(drive.is_converted);
+    slots.set_had_plaintext((!is_in_use && !drive.is_converted) || std::ranges::any_of(stored, &KeySlots::had_plaintext));
     *slots.mutable_notes() = plan_.notes;
     if (plan_.threshold != 0 && std::ranges::count(plan_.holders, drive.id) != 0)
       *slots.add_shares() = share_for(key_, plan_, drive.id);
-    if (plan_.has_plaintext) slots.set_plaintext(std::string(as_text(key_.view())));
+    const bool is_leaving = !stored.empty() && !plan_.staying.empty() && std::ranges::count(plan_.staying, drive.id) == 0;
+    keeps_earlier = keeps_earlier || (plan_.has_plaintext && is_leaving);
+    if (plan_.has_plaintext && !is_leaving) slots.set_plaintext(std::string(as_text(key_.view())));
     slots.set_host_key_file(plan_.host_key_file);
     if (!plan_.host_key_file.empty()) slots.set_by_host_key(wrapped_slot(key_, host_key_of(key_), stored, rng_));
     for (const SecretKey& master : plan_.master_keys) slots.add_by_master_keys(wrapped_slot(key_, master, stored, rng_));
@@ -182,9 +189,11 @@ bool FoundSlots::has_plaintext() const {
   return std::ranges::any_of(slots_, [](const KeySlots& slots) { return !slots.plaintext().empty(); });
 }
 
-bool FoundSlots::needs_master_key() const {
-  return is_in_use() && !has_plaintext() && host_key_file().empty() && shares_by_split(slots_).empty();
-}
+bool FoundSlots::is_from_before_key() const { return std::ranges::any_of(slots_, &KeySlots::had_plaintext); }
+
+bool FoundSlots::needs_master_key() const { return is_in_use() && std::ranges::all_of(slots_, has_only_master_slots); }
+
+bool FoundSlots::was_guarded() const { return std::ranges::any_of(slots_, has_only_master_slots); }
 
 std::optional<SecretKey> FoundSlots::if_named(const Result<SecretKey>& key) const {
   return key && !slots_.empty() && fingerprint(*key) == slots_.front().name() ? std::optional(*key) : std::nullopt;
@@ -256,7 +265,17 @@ Result<void> keep_host_key(const SecretKey& key, const std::string& file) {
   return {};
 }
 
-Result<void> keep_slots(const SecretKey& key, bool is_in_use, const SlotPlan& plan, std::vector<SlotDrive>& drives, Rng& rng) {
+Result<void> erase_own_slots(Disk& drive) {
+  const std::vector<KeySlots> stored = read_slots(drive);
+  const auto has_own = [](const KeySlots& slots) { return !slots.shares().empty() || !slots.plaintext().empty(); };
+  if (std::ranges::none_of(stored, has_own)) return {};
+  KeySlots slots = stored.front();
+  slots.clear_shares();
+  slots.clear_plaintext();
+  return overwrite_halves(drive, kNodeKeyFile, slots.SerializeAsString());
+}
+
+Result<bool> keep_slots(const SecretKey& key, bool is_in_use, const SlotPlan& plan, std::vector<SlotDrive>& drives, Rng& rng) {
   SlotWriter writer(key, plan, rng);
   const auto is_present = [&drives](const DriveId& id) { return std::ranges::count(drives, id, &SlotDrive::id) != 0; };
   const auto is_split = [&] {
@@ -270,9 +289,11 @@ Result<void> keep_slots(const SecretKey& key, bool is_in_use, const SlotPlan& pl
   }
   if (!is_in_use || !is_split()) {
     TRY_OK(writer.write_all(drives, is_in_use, true));
-    if (!is_split()) return is_in_use ? Result<void>() : Error(Errc::unavailable, "too few drives have a share of the node key");
+    if (!is_split())
+      return is_in_use ? Result<bool>(false) : Error(Errc::unavailable, "too few drives have a share of the node key");
   }
-  return writer.write_all(drives, true, false);
+  TRY_OK(writer.write_all(drives, true, false));
+  return true;
 }
 
 }  // namespace gabion::serve

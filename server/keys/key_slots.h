@@ -28,7 +28,9 @@ class FoundSlots {
   KeyNotes notes() const;
   std::string host_key_file() const;
   bool has_plaintext() const;
-  bool needs_master_key() const;  // there is no other way
+  bool is_from_before_key() const;  // some drive was converted
+  bool needs_master_key() const;    // there is no other way
+  bool was_guarded() const;         // that is so on some drive; others may have been away since
 
   // With what the drives and the host have. The host key is where the drives say, or in `host_folder`.
   std::optional<SecretKey> open(const std::string& host_folder) const;
@@ -47,7 +49,8 @@ struct SlotPlan {
   std::vector<DriveId> holders;  // of shares, ascending; some may be absent
   unsigned threshold = 0;        // 0: there are no shares
   bool has_plaintext = false;
-  std::string host_key_file;  // empty: there is none
+  std::vector<DriveId> staying;  // other drives that have slots get no plaintext, and keep their ways. Empty: all stay
+  std::string host_key_file;     // empty: there is none
   std::vector<SecretKey> master_keys;
   KeyNotes notes;
 };
@@ -62,8 +65,12 @@ std::string host_key_file_in(const std::string& folder, const std::string& key_n
 // Creates the file with the key's host key, and its folder, unless it is there.
 Result<void> keep_host_key(const SecretKey& key, const std::string& file);
 
+// For a drive that the node has given up: only the master key, the host key and the recovery code open it afterwards.
+Result<void> erase_own_slots(Disk& drive);
+
 // Gives the drives their slots. Earlier shares and plaintext stay until every holder has its new share, so a power cut takes no
 // way to the key away. Unless `is_in_use`, it needs all holders, and the key may be used once it has succeeded.
-Result<void> keep_slots(const SecretKey& key, bool is_in_use, const SlotPlan& plan, std::vector<SlotDrive>& drives, Rng& rng);
+// True: every holder has its share.
+Result<bool> keep_slots(const SecretKey& key, bool is_in_use, const SlotPlan& plan, std::vector<SlotDrive>& drives, Rng& rng);
 
 }  // namespace gabion::serve

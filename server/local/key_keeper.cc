@@ -5,6 +5,7 @@
 
 #include "common/crypto/digest.h"
 #include "common/log.h"
+#include "metadata/cluster/layout.h"
 #include "metadata/level.h"
 #include "server/keys/audit_key.h"
 #include "server/keys/kept_text.h"
@@ -12,6 +13,8 @@
 
 namespace gabion::serve {
 namespace {
+
+using Exposure = metadata::cluster::DriveExposure;
 
 constexpr Duration kLookInterval = std::chrono::minutes(1);  // at the drives and the host key, while nothing else changes
 
@@ -39,7 +42,8 @@ Result<void> mend_small_files(Disk& drive, const NodeKey& key) {
 
 struct KeyKeeper::Wish {
   KeyFacts facts;
-  std::vector<SlotDrive> drives;  // that take writes
+  std::vector<SlotDrive> drives;   // that take writes
+  std::vector<SlotDrive> retired;  // replaced or removed, and still attached
   std::vector<SecretKey> master_keys;
   KeyNotes notes;
   bool is_rotated = false, has_distant_peer = false;
@@ -60,11 +64,17 @@ KeyKeeper::KeyKeeper(NodeBase& node)
     : Periodic(node.clock, {"node-key", "cannot store the node key on all drives, will retry", std::chrono::seconds(2)}),
       node_(node) {}
 
-KeyKeeper::Wish KeyKeeper::wish() const {
+KeyKeeper::Wish KeyKeeper::wish() {
   Wish wish;
   add_cluster_facts(wish.facts, node_.state(), node_.self);
   wish.facts.configured = node_.config.drives.size();
   for (const auto& drive : node_.drives.all()) {
+    if (metadata::cluster::find_drive(node_.state(), drive->id()) != nullptr) {
+      listed_.insert(drive->id());
+    } else if (listed_.contains(drive->id())) {
+      if (drive->takes_writes()) wish.retired.push_back({drive->id(), &drive->disk});
+      continue;
+    }
     if (drive->up) wish.facts.present.push_back({drive->id(), drive->open.location.device});
     if (drive->takes_writes()) wish.drives.push_back({drive->id(), &drive->disk, is_converted(drive->id())});
   }
@@ -104,7 +114,8 @@ Result<KeyKeeper::Kept> KeyKeeper::write(Wish wish) {
 
   KeyFacts& facts = wish.facts;
   // The shares stay until the move of the master key is finished, as an operator may still call it off.
-  facts.has_master_key = node_.secrets.place->where() == MasterKeyPlace::Where::drives || any_has(kMasterKeyFile);
+  facts.has_master_key =
+      node_.secrets.place->where() == MasterKeyPlace::Where::drives || (any_has(kMasterKeyFile) && !found.was_guarded());
   if (const char* const file = std::getenv("GABION_MASTER_KEY_FILE")) facts.master_key_device = locate_directory(file).device;
   const bool relies_on_peers = wish.has_distant_peer || (found.is_in_use() && !found.has_plaintext());
   facts.has_second_way = notes.is_code_saved() || (facts.has_peers && relies_on_peers);
@@ -115,17 +126,21 @@ Result<KeyKeeper::Kept> KeyKeeper::write(Wish wish) {
   KeyPlan plan = plan_key_on_host(facts, key, node_.config, found.host_key_file());
   plan.slots.master_keys = std::move(wish.master_keys);
   plan.slots.notes = notes;
-  TRY_OK(keep_slots(key, node_.key.is_set(), plan.slots, wish.drives, node_.rng));
+  TRY(const bool is_split, keep_slots(key, node_.key.is_set(), plan.slots, wish.drives, node_.rng));
+  for (const SlotDrive& drive : wish.retired) {
+    if (is_split && is_still_there(drive)) TRY_OK(erase_own_slots(*drive.disk));
+  }
   if (!node_.key.is_set()) {
     LOG(info, "serve", "encrypting what the drives hold in plaintext; `gabion admin status` shows the progress");
     node_.key.set(key, node_.rng);
   }
   for (Disk* const disk : disks) TRY_OK(mend_small_files(*disk, node_.key));
   if (any_has(kCodeSavedFile)) TRY_OK(forget_text(disks, kCodeSavedFile));
+  const FoundSlots kept = FoundSlots::on(disks);
+  if (plan.exposure == Exposure::NONE && kept.is_from_before_key()) plan.exposure = Exposure::FREE_BLOCKS;
   // A holder that is absent keeps the plaintext on the others.
-  const bool is_held_up = !plan.slots.has_plaintext && FoundSlots::on(disks).has_plaintext();
-  return Kept{is_held_up ? metadata::cluster::DriveExposure::ONE_VOLUME : plan.exposure, facts.has_master_key, notes,
-              std::move(wish.drives)};
+  if (!plan.slots.has_plaintext && kept.has_plaintext()) plan.exposure = Exposure::ONE_VOLUME;
+  return Kept{plan.exposure, facts.has_master_key, notes, std::move(wish.drives)};
 }
 
 task<Result<void>> KeyKeeper::carry_out(Wish wish) {
@@ -159,7 +174,7 @@ task<Result<void>> KeyKeeper::keep_master_keys(std::vector<SecretKey> keys) {
 task<Result<void>> KeyKeeper::step(Context) {
   Wish now = wish();
   // A command that runs beside the node may delete the master key, or confirm the recovery code.
-  const bool awaits_command = kept_.exposure == metadata::cluster::DriveExposure::CODE_NOT_SAVED ||
+  const bool awaits_command = kept_.exposure == Exposure::CODE_NOT_SAVED ||
                               (kept_.has_master_key && node_.secrets.place->where() != MasterKeyPlace::Where::drives);
   if (!awaits_command && now.summary() == last_wish_ && node_.clock.now() < next_look_) co_return Result<void>();
   co_return co_await carry_out(std::move(now));

@@ -40,13 +40,14 @@ class KeyKeeper final : public Periodic {
   };
 
   task<Result<void>> step(Context) override;
-  Wish wish() const;
+  Wish wish();
   task<Result<void>> carry_out(Wish wish);
   Result<Kept> write(Wish wish);  // blocks
 
   NodeBase& node_;
   std::vector<SecretKey> master_keys_;  // empty: those of the node's secrets
   std::set<DriveId> converted_;
+  std::set<DriveId> listed_;  // at any time of this run. Of the drives that the cluster does not list, the others are new
   bool is_rotated_ = false, has_distant_peer_ = false;
   Kept kept_;
   std::string last_wish_;  // empty after a failure

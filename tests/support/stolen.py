@@ -66,7 +66,7 @@ class Owner:
         """`master_key` is in digits, and is needed if the drives do not hold it."""
         if master_key:
             slots = (Path(drives[0]) / "node.key").read_bytes().rstrip(b"\0")
-            slot = re.findall(rb"(?s)\x4a\x3c(.{60})\0*\ngabion-half", slots)[0]  # the last field
+            slot = re.findall(rb"(?s)\x52\x3c(.{60})\0*\ngabion-half", slots)[0]  # the last field
             self.key = AESGCM(bytes.fromhex(master_key)).decrypt(slot[:12], slot[12:], b"gabion node key")
         else:
             done = subprocess.run([binary(), "recovery-code", *map(str, drives)], capture_output=True, text=True, check=True)

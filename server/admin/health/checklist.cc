@@ -87,7 +87,7 @@ std::size_t storing_nodes(const ClusterView& view) {
 std::string check_master_key(const ClusterSurvey& survey, doc::Check& check) {
   const std::string holding = nodes_with_setup(survey, [](const doc::NodeSetup& setup) { return setup.master_key_on_drives; });
   const auto is_exposed = [](const NodeView& node) {
-    return node.up && !(node.exposure && node.exposure->cause() == metadata::cluster::DriveExposure::NONE);
+    return node.up && !(node.exposure && node.exposure->cause() >= metadata::cluster::DriveExposure::FREE_BLOCKS);
   };
   if (!holding.empty() && std::ranges::any_of(survey.view.nodes, is_exposed)) {
     add_warning(check, "MASTER_KEY_ON_DRIVES",

@@ -30,6 +30,8 @@ std::string exposure_text(const ClusterView& view) {
     case Exposure::ONE_VOLUME: return drive + " reveals names and keys: no other device can keep its key";
     case Exposure::CODE_NOT_SAVED: return drive + " reveals names and keys until you save the code of: gabion recovery-code";
     case Exposure::SHARED_DEVICE: return drive + " reveals names and keys: one device has all that opens it";
+    case Exposure::FREE_BLOCKS:
+      return drive + " reveals only what was there before the upgrade, until its free blocks are trimmed or reused";
     default: return "a stolen drive reveals nothing";
   }
 }

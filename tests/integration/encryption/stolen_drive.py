@@ -76,6 +76,19 @@ def after_two_replacements(directory):
     check_refuses(Server(directory / "thief", drives=gone), "1 of the 2 shares")
 
 
+def after_retirement(directory):
+    """The drives work until they are replaced, and stay attached."""
+    for count in (1, 4):
+        with Server(directory / f"server{count}", drives=count) as server:
+            retired = server.drives[:2]
+            for old in retired:
+                (new := old.with_suffix(".new")).mkdir()
+                admin(server, "drive", "replace", f"n1/{old.name}", "--with", str(new), "--yes", "--wait")
+        for path in (*server.directory.glob("*.new"), *server.directory.glob(".local")):
+            shutil.rmtree(path)
+        on_node(Server(directory / "thief", drives=retired), "recovery-code", code=1)
+
+
 def with_bad_sectors(directory):
     server = Server(directory, drives=1)
     server.credentials_environment = {}
@@ -133,6 +146,7 @@ def with_guarded_key(directory, sealed):
 def body(directory):
     in_a_cluster(directory / "cluster")
     after_two_replacements(directory / "replacements")
+    after_retirement(directory / "retirement")
     with_bad_sectors(directory / "sectors")
     with_guarded_key(directory / "file", sealed=False)
     with_guarded_key(directory / "sealed", sealed=True)

@@ -17,7 +17,7 @@ using Exposure = metadata::cluster::DriveExposure;
 
 DriveId numbered_drive(std::size_t number) {
   DriveId id;
-  id.bytes.fill(std::byte(number + 1));
+  id.bytes.fill(static_cast<std::uint8_t>(number + 1));
   return id;
 }
 
@@ -44,7 +44,8 @@ class KeyedDrives {
   Result<void> keep(const SlotPlan& plan, const std::vector<std::size_t>& drives, bool is_in_use = true) {
     std::vector<SlotDrive> targets;
     for (const std::size_t number : drives) targets.push_back({numbered_drive(number), &disks[number]});
-    return keep_slots(key, is_in_use, plan, targets, rng);
+    TRY_OK(keep_slots(key, is_in_use, plan, targets, rng));
+    return {};
   }
   FoundSlots slots_on(const std::vector<std::size_t>& drives) {
     std::vector<Disk*> found;
@@ -125,6 +126,16 @@ TEST_CASE("the earlier shares stay until an absent drive has its new one") {
   CHECK(node.opens({1, 2}));
   REQUIRE(node.keep(plan, {1, 2, 3, 4}));
   CHECK_FALSE(node.opens({0, 2}));
+}
+
+TEST_CASE("a drive that is drained does not get the plaintext that the others then need") {
+  KeyedDrives node;
+  REQUIRE(node.keep({0, 1, 2}, false));
+  KeyFacts facts = facts_for({0, 1, 2});
+  facts.staying.pop_back();
+  REQUIRE(node.keep(plan_key(facts).slots, {0, 1, 2}));
+  CHECK(node.opens({0}));
+  CHECK_FALSE(node.opens({2}));
 }
 
 TEST_CASE("a key that is marked as in use survives m losses, wherever the power fails in its first split") {
