@@ -3,6 +3,7 @@
 import contextlib
 import hashlib
 import hmac
+import io
 import os
 import re
 import subprocess
@@ -15,6 +16,7 @@ from outcome import check
 from server import binary, clean_environment
 
 CONTENT = os.urandom(50_000)
+SHARE_FIELD, PLAINTEXT_FIELD, MASTER_FIELD = 5, 6, 10
 BUCKET, KEY = "personnel-files", "dismissal-of-a-clerk.pdf"
 
 
@@ -59,14 +61,27 @@ def on_node(server, *words, typed="", code=0):
     return (done.stderr if code else done.stdout).strip()
 
 
+def key_slots(drive):
+    """The last value of each field of `node.key`, by its number in server/keys/key_slots.proto."""
+    data = (Path(drive) / "node.key").read_bytes()
+    stream, fields = io.BytesIO(data[: int(data.split()[-2], 16)]), {}
+
+    def number():
+        byte = stream.read(1) or b"\0"
+        return byte[0] if byte[0] < 128 else byte[0] - 128 + 128 * number()
+
+    while tag := number():
+        fields[tag >> 3] = stream.read(number()) if tag & 7 == 2 else number()
+    return fields
+
+
 class Owner:
     """Reads a node's files with its key, by the formats of docs/design/formats.md."""
 
     def __init__(self, drives, master_key=None):
         """`master_key` is in digits, and is needed if the drives do not hold it."""
         if master_key:
-            slots = (Path(drives[0]) / "node.key").read_bytes().rstrip(b"\0")
-            slot = re.findall(rb"(?s)\x52\x3c(.{60})\0*\ngabion-half", slots)[0]  # the last field
+            slot = key_slots(drives[0])[MASTER_FIELD]
             self.key = AESGCM(bytes.fromhex(master_key)).decrypt(slot[:12], slot[12:], b"gabion node key")
         else:
             done = subprocess.run([binary(), "recovery-code", *map(str, drives)], capture_output=True, text=True, check=True)

@@ -11,7 +11,7 @@ from operator_cli import admin, founder, joiner, local_admin, wait_status
 from outcome import check, check_equal, run_test, say, wait_until
 from s3 import S3, Credentials
 from server import ROOT, Server
-from stolen import BUCKET, CONTENT, KEY, key_forms, on_node, plant, revealed
+from stolen import BUCKET, CONTENT, KEY, PLAINTEXT_FIELD, SHARE_FIELD, key_forms, key_slots, on_node, plant, revealed
 
 
 def keys_of(server):
@@ -84,6 +84,7 @@ def after_retirement(directory):
             for old in retired:
                 (new := old.with_suffix(".new")).mkdir()
                 admin(server, "drive", "replace", f"n1/{old.name}", "--with", str(new), "--yes", "--wait")
+                wait_until(lambda old=old: not {SHARE_FIELD, PLAINTEXT_FIELD} & set(key_slots(old)), 60, "its slots are erased")
         for path in (*server.directory.glob("*.new"), *server.directory.glob(".local")):
             shutil.rmtree(path)
         on_node(Server(directory / "thief", drives=retired), "recovery-code", code=1)
