@@ -50,7 +50,7 @@ TEST_CASE("a drive without an identity or of a newer format is refused with a re
   SeededRng rng(3);
   sim::SimDisk disk(rng);
   CHECK(test::code_of(read_identity(disk)) == Errc::not_found);
-  std::string body = "gabion-drive=2\nanything=else\n";
+  std::string body = "gabion-drive=3\nanything=else\n";
   body += fmt::format("crc32c={:08x}\n", crc32c(0, as_bytes(body)));
   const auto newer = parse_identity(body);
   CHECK(test::code_of(newer) == Errc::invalid);
