@@ -29,20 +29,23 @@ namespace {
 constexpr Duration kWaitInterval = std::chrono::seconds(5);  // between two log lines while there is no leader
 constexpr Duration kQuorumAttempt = std::chrono::seconds(3);
 constexpr Duration kRetryPause = std::chrono::milliseconds(500);
-constexpr Duration kProbeTimeout = std::chrono::seconds(2);
+constexpr Duration kProbeTimeout = std::chrono::seconds(2), kProbePause = std::chrono::milliseconds(100);
 
 bool is_chunkserver(const Config& config) { return describe_node(config).chunkserver(); }
 
+// Other nodes reject a new one until they have heard of it, and the code would then not widen.
 task<std::set<DriveId>> probe_down_drives(gateway::data::Placement& placement, Clock& clock) {
-  Context ctx;
-  ctx.deadline = clock.now() + kProbeTimeout;
-  co_await placement.refresh(ctx);
-  const auto view = placement.view();
-  std::set<DriveId> down;
-  for (const auto& drive : view->drives) {
-    if (drive.state != gateway::data::DriveState::up) down.insert(drive.id);
+  for (const TimePoint end = clock.now() + kProbeTimeout;; co_await clock.sleep(kProbePause)) {
+    Context ctx;
+    ctx.deadline = clock.now() + kProbeTimeout;
+    co_await placement.refresh(ctx);
+    const auto view = placement.view();
+    std::set<DriveId> down;
+    for (const auto& drive : view->drives) {
+      if (drive.state != gateway::data::DriveState::up) down.insert(drive.id);
+    }
+    if (down.empty() || clock.now() >= end) co_return down;
   }
-  co_return down;
 }
 
 }  // namespace
