@@ -95,6 +95,7 @@ KeyKeeper::Wish KeyKeeper::wish() {
 Result<KeyKeeper::Kept> KeyKeeper::write(Wish wish) {
   std::erase_if(wish.drives, [](const SlotDrive& drive) { return !is_still_there(drive); });
   std::vector<Disk*> disks;
+  disks.reserve(wish.drives.size());
   for (const SlotDrive& drive : wish.drives) disks.push_back(drive.disk);
   if (disks.empty()) return Error(Errc::unavailable, "no drive takes writes");
   const FoundSlots found = FoundSlots::on(disks);

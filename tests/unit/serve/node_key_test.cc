@@ -43,12 +43,14 @@ class KeyedDrives {
   }
   Result<void> keep(const SlotPlan& plan, const std::vector<std::size_t>& drives, bool is_in_use = true) {
     std::vector<SlotDrive> targets;
+    targets.reserve(drives.size());
     for (const std::size_t number : drives) targets.push_back({numbered_drive(number), &disks[number]});
     TRY_OK(keep_slots(key, is_in_use, plan, targets, rng));
     return {};
   }
   FoundSlots slots_on(const std::vector<std::size_t>& drives) {
     std::vector<Disk*> found;
+    found.reserve(drives.size());
     for (const std::size_t number : drives) found.push_back(&disks[number]);
     return FoundSlots::on(found);
   }
