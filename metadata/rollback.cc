@@ -30,7 +30,7 @@ task<bool> skip_numbers_of(Metadata& metadata, Context ctx, GroupId group) {
   co_return false;
 }
 
-// Whoever began this may have died, so each witness does it until one has finished. A group has room for only 255 skips, so the
+// The first node may have crashed, so each witness does it until one has finished. A group has room for only 255 skips, so the
 // attempts are counted: the record has the time at which the rollback was noticed, and a '+' for each.
 task<Result<void>> skip_numbers_after(Metadata& metadata, Context ctx, Clock& clock, WallMicros noticed) {
   CO_TRY(const std::vector<GroupId> groups, co_await metadata.groups(ctx));

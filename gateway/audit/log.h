@@ -3,7 +3,7 @@
 // Whoever records something leaves its text in a queue in memory; one writer gives the records their places in the chain, writes
 // and syncs them, once a second or as soon as somebody waits for one: all that wait share a sync. When no disk takes them the
 // queue fills, and what finds it full is lost, counted, and said by a record once there can be one. What somebody waits for
-// is never lost that way: he is told that the record is not durable. A copy of the queue outlives a kill (crash_buffer.h). If the
+// is never lost that way: the caller learns that it is not durable. A copy of the queue outlives a kill (crash_buffer.h). If the
 // last run did not stop and left no such copy, or if segments have disappeared, the log records a gap.
 //
 // Thread-safe. `writer` runs one thing at a time and may block. Everything handed in outlives it; stop() comes before the end.

@@ -1,4 +1,4 @@
-// The record of group 0 that is written anew when a share link was revoked or changed, so that backups save that at once. They
+// The record of group 0 that is rewritten when a share link was revoked or changed, so that backups save that at once. They
 // cannot follow the links themselves, which change with every download. It has no value.
 #pragma once
 
