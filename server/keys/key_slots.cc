@@ -11,8 +11,8 @@
 #include "common/crypto/master_keys.h"
 #include "common/crypto/node_key.h"
 #include "common/encoding.h"
-#include "common/text.h"
 #include "common/text_file.h"
+#include "common/typed.h"
 #include "server/keys/doubled_file.h"
 
 namespace gabion::serve {
