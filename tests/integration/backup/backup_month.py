@@ -85,7 +85,14 @@ class Office:
         check(files_of(self.disk(copy).contents()) == files, f"{name} as of {at} differs from the ledger")
 
     def check_calm(self, when):
-        wait_status(self.server, lambda now: not alarms(now), f"no backup has a problem {when}", 120)
+        def is_calm(now):
+            # A night can pass between the signing of a request and its arrival. The step would be repeated only after the next.
+            if alarms(now) and "RequestTimeTooSkewed" in admin(self.server, "--json", "backup", "status", "offsite").stdout:
+                for step in ("verify", "prune"):
+                    admin(self.server, "backup", step, "offsite", "--wait")
+            return not alarms(now)
+
+        wait_status(self.server, is_calm, f"no backup has a problem {when}", 120)
 
     def rename_and_restore(self, yesterday):
         at, files = yesterday
